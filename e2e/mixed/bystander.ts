@@ -79,8 +79,10 @@ export class Bystander {
       const sinceMs = succeededMs;
       const failure = await call(succeededMs).then(() => undefined, String);
       if (failure === undefined) succeededMs = performance.now();
-      const isLate = performance.now() - sinceMs > HELD_UP_MS_MAX;
-      if (promised && isLate && !hadOutage(this.#scene, sinceMs))
+      if (!promised || hadOutage(this.#scene, sinceMs)) continue;
+      const gapMs = performance.now() - sinceMs;
+      this.#scene.longestGapMs = Math.max(this.#scene.longestGapMs, gapMs);
+      if (gapMs > HELD_UP_MS_MAX)
         this.#note(`a ${promised} was held up: ${failure ?? "it was answered late"}`);
     }
   }

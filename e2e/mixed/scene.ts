@@ -11,6 +11,7 @@ const DISK_MIB = 72;
 export interface SetUp {
   readonly hasSecret: boolean;
   readonly hasAgent: boolean;
+  readonly agentFlags: readonly string[];
   readonly hasSmallDisks: boolean;
   readonly engine: string;
   /** The keys below `old/`, which a deletion removes, and the size of their values. */
@@ -35,6 +36,8 @@ export interface Scene extends SetUp {
   /** Whether a deletion of those has begun. */
   isDeleting?: boolean;
   readonly outages: Outage[];
+  /** The longest time between two successes of a call that must go on, outside of outages. */
+  longestGapMs: number;
   readonly violations: Set<string>;
   /** The keys that `backupFile` must have. */
   backedUp?: readonly string[];
@@ -60,7 +63,7 @@ export async function startScene(t: TestContext, setUp: SetUp): Promise<Scene> {
   await eventually("the state level has risen", async () =>
     assert.equal(Object((await ask(first, "/api/cluster")).body).state_level, KNOWN_STATE_LEVEL),
   );
-  if (setUp.hasAgent) await cluster.addAgent("agent");
+  if (setUp.hasAgent) await cluster.addAgent("agent", setUp.agentFlags);
   return {
     ...setUp,
     cluster,
@@ -69,6 +72,7 @@ export async function startScene(t: TestContext, setUp: SetUp): Promise<Scene> {
     acknowledged: [],
     oldKeys: [],
     outages: [],
+    longestGapMs: 0,
     violations: new Set(),
     backupFile: `${cluster.members.secretFile}.backup`,
   };

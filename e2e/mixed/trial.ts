@@ -37,6 +37,7 @@ export async function runTrial(
   const setUp = {
     hasSecret: oneOf(true, false) || names.includes("change of rights"),
     hasAgent: oneOf(true, false),
+    agentFlags: seed % 2 === 0 ? ["--no-gossip"] : [],
     hasSmallDisks: names.includes("full disk"),
     engine: oneOf("rocksdb", "lmdb"),
     ...({ keys, valueBytes } as Pick<SetUp, "keys" | "valueBytes">),
@@ -65,6 +66,9 @@ export async function runTrial(
     await Promise.all(running);
     await Promise.all(bystanders.map((each) => each.finish()));
     ending.abort();
+    t.diagnostic(
+      `the longest gap between renewals or local reads: ${Math.round(scene.longestGapMs)} ms`,
+    );
     assert.equal(scene.violations.size, 0, [...scene.violations].join("\n"));
     await checkHashes(scene);
     await checkCopies(scene);

@@ -1,11 +1,13 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 export { type Agent, type AgentOption, createAgent } from "./agent.ts";
+export { FleetReader } from "./fleet-reader.ts";
 export type { Forwarder } from "./forwarding/forwarder.ts";
 export type { ForwardedRequest, ReadRequest } from "./forwarding/send-to-member.ts";
 export { isForwarded } from "./members/forwarded-headers.ts";
 export {
   decodeRelayedRequest,
   encodeRelayed,
+  FLEET_FEED,
   RELAY_MESSAGE_BYTES_MAX,
   RELAY_METHOD,
   RELAY_PATH,

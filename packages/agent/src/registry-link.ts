@@ -10,29 +10,48 @@ import {
   type GrantsAnswer,
   type RegistryCommand,
 } from "@caucus/registry";
+import { unpacked } from "@caucus/registry/internal";
 import type { Agent } from "./agent.ts";
+import { FleetReader } from "./fleet-reader.ts";
 
 const FEED_WAIT_S = 5;
 
 export class RegistryLink implements AgentLink {
   rights: AgentLink["rights"] = { cluster: undefined, version: 0 };
   readonly #agent: Agent;
+  readonly #fleetReader: FleetReader | undefined;
   readonly #token: () => string | undefined;
 
   /** `token` returns the agent's own token. */
   constructor(agent: Agent, token: () => string | undefined) {
     this.#agent = agent;
+    this.#fleetReader = agent.pool.listed && new FleetReader(agent);
     this.#token = token;
   }
 
-  async read({ cluster: before, cursor }: FeedPosition): Promise<FeedAnswer> {
+  async read(position: FeedPosition): Promise<FeedAnswer> {
+    if (this.#fleetReader === undefined) return await this.#readOverHttp(position);
+    const { cluster, page, rightsVersion } = await this.#fleetReader.read(
+      position,
+      this.rights.version,
+      this.#token(),
+    );
+    this.#noteRights(cluster, rightsVersion);
+    return { cluster, page: unpacked(page) };
+  }
+
+  #noteRights(cluster: string, version: number): void {
+    const known = cluster === this.rights.cluster ? this.rights.version : 0;
+    this.rights = { cluster, version: Math.max(known, version || 0) };
+  }
+
+  async #readOverHttp({ cluster: before, cursor }: FeedPosition): Promise<FeedAnswer> {
     const { calls } = this.#agent;
     const from = Buffer.from(FEED_CURSOR.encode(before === calls.cluster ? cursor : FEED_START));
     const path = `/api/registry/feed?cursor=${from.toString("base64url")}&rights_version=${this.rights.version}&wait=${FEED_WAIT_S}s`;
     const answer = await calls.ask({ kind: "feed", path, bearer: this.#token() });
     const cluster = String(answer["cluster"]);
-    const known = cluster === this.rights.cluster ? this.rights.version : 0;
-    this.rights = { cluster, version: Math.max(known, Number(answer["rights_version"]) || 0) };
+    this.#noteRights(cluster, Number(answer["rights_version"]));
     return { cluster, page: FEED_PAGE.decode(Buffer.from(String(answer["page"]), "base64")) };
   }
 

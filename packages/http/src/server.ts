@@ -215,8 +215,10 @@ function agentOf(
   config: HttpServerConfig & AgentOption,
   stopping: AbortSignal,
 ): Agent | undefined {
-  if (hasRaft(config.service) || config.gossip === undefined) return undefined;
-  const agent = config.agent ?? createAgent(config.gossip, config.security, config.logger);
+  if (hasRaft(config.service)) return undefined;
+  const agent =
+    config.agent ?? (config.gossip && createAgent(config.gossip, config.security, config.logger));
+  if (agent === undefined) return undefined;
   void agent.rights.followSecurityMode(stopping);
   const { defaultToken } = config.consul;
   if (defaultToken) void agent.rights.followDefaultToken(defaultToken, config.logger, stopping);
@@ -255,7 +257,11 @@ async function registerRoutes(
   acceptJsonBodies(app, config.slices);
   addErrorHook(app, config.logger);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  forwardRoutes(app, context.forwarder, (url) => url.startsWith("/api/"));
+  forwardRoutes(
+    app,
+    context.forwarder,
+    (url) => url.startsWith("/api/") || (url === "/members" && !config.gossip),
+  );
   guardRoutes(app, SWAGGER_UI_PREFIX);
   holdToDeclarations(app, SWAGGER_UI_PREFIX);
   await registerOpenApi(app, config.service.status().version, context.dialects);

@@ -5,6 +5,7 @@ import { CaucusError, type Logger, parseAddress } from "@caucus/base";
 import { ANONYMOUS } from "@caucus/kv/internal";
 import {
   type Check,
+  type NodeDefinition,
   nodeProblem,
   type Pairs,
   type Registration,
@@ -16,6 +17,12 @@ import { addressRule } from "./core/address-rule.ts";
 import { ANNOUNCED_ID, announcedMeta, MEMBERS } from "./core/announced.ts";
 import { asDeclared, newRegistration, nodeNameOf } from "./core/definitions.ts";
 import { allows } from "./core/grants.ts";
+import {
+  type AgentFacts,
+  gossips,
+  metaOfFacts,
+  NO_GOSSIP_KEY,
+} from "./core/presence/fleet-agents.ts";
 import { type AgentLink, KnownUsers } from "./driver/known-users.ts";
 import { SYSTEM_TIMERS } from "./driver/pauses.ts";
 import type { ClusterLink, RegistryUser, Witness } from "./driver/ports.ts";
@@ -85,22 +92,28 @@ export function startRegistry(
   options: RegistryOptions,
   logger: Logger,
 ): RunningRegistry {
-  const { gossip_advertise_addr: gossipAddress, node_id: gossipName } = gossip.self;
-  const {
-    allowsLinkLocal = false,
-    leavesOnStop = false,
-    nodeMeta: meta = [],
-    services = [],
-  } = options;
-  const name = nodeNameOf(gossipName, gossipAddress);
-  const address = parseAddress(gossipAddress)?.host.replace(/%.*/, "") ?? "";
-  const definition = { name, address, meta, gossipName, session: newSession() };
-  const problems = [
-    nodeProblem({ ...definition, owner: "" }),
-    ...services.map(registrationProblem),
-  ];
-  const problem = problems.find((each) => each !== undefined);
-  if (problem !== undefined) throw new CaucusError("invalid_argument", problem);
+  return startRegistryOf(gossip, home, options, logger);
+}
+
+/** What an agent that doesn't gossip says about itself. */
+export interface NodeWithoutGossip {
+  readonly name: string | undefined;
+  /** `host:port`. The port only makes the default name unique. */
+  readonly address: string;
+  readonly facts: () => AgentFacts;
+}
+
+export function startRegistryOf(
+  self: GossipService | NodeWithoutGossip,
+  home: RegistryHome,
+  options: RegistryOptions,
+  logger: Logger,
+): RunningRegistry {
+  const { allowsLinkLocal = false, leavesOnStop = false, nodeMeta = [], services = [] } = options;
+  const gossip = "facts" in self ? undefined : self;
+  const currentMeta = (): Pairs =>
+    "facts" in self ? [...nodeMeta, ...metaOfFacts(self.facts())] : nodeMeta;
+  const definition = checkedDefinition(self, currentMeta(), options);
   const rule = addressRule(options.checkNetworks ?? [], allowsLinkLocal);
   const source = home.kind === "member" ? new RegistrySource(home.node) : undefined;
   const link: ClusterLink = home.kind === "agent" ? home.link : (source as RegistrySource).link;
@@ -118,11 +131,12 @@ export function startRegistry(
   let read = readAll();
   const registry = new Registry({
     definition,
+    currentMeta,
     link,
     logger,
     leadership: source?.leadership,
     timers: SYSTEM_TIMERS,
-    declared: declaredBy(gossip, () => read.services),
+    declared: gossip ? declaredBy(gossip, () => read.services) : () => read.services,
     declaredChecks: () => read.checks,
     witness: witnessOf(gossip),
     probe: createProbe(new Dialer(rule, options.authorityPaths ?? {})),
@@ -160,6 +174,29 @@ export function startRegistry(
       if (home.kind === "agent") home.link.close();
     },
   };
+}
+
+function checkedDefinition(
+  self: GossipService | NodeWithoutGossip,
+  meta: Pairs,
+  { nodeMeta = [], services = [] }: RegistryOptions,
+): Omit<NodeDefinition, "owner"> {
+  const [given, at] =
+    "facts" in self
+      ? [self.name, self.address]
+      : [self.self.node_id, self.self.gossip_advertise_addr];
+  const name = nodeNameOf(given ?? "", at);
+  const address = parseAddress(at)?.host.replace(/%.*/, "") ?? "";
+  const definition = { name, address, meta, gossipName: given ?? name, session: newSession() };
+  const problem = [
+    gossips({ meta: nodeMeta })
+      ? undefined
+      : `the key ${NO_GOSSIP_KEY} of a node's meta is reserved`,
+    nodeProblem({ ...definition, owner: "" }),
+    ...services.map(registrationProblem),
+  ].find((each) => each !== undefined);
+  if (problem !== undefined) throw new CaucusError("invalid_argument", problem);
+  return definition;
 }
 
 function callerWith(secret: string, { access }: FeedingNode): Caller {
@@ -210,15 +247,15 @@ function instanceAt(service: string, id: string, at: string, meta: Pairs = []): 
   return registrationProblem(registration) === undefined ? [registration] : [];
 }
 
-function witnessOf(gossip: GossipService): Witness {
+function witnessOf(gossip: GossipService | undefined): Witness {
   return {
     // The failure detector gives a young node up to 40 s. A second witness can be quicker.
     rumours: () =>
-      gossip.members().map(({ failing = "", id, isOverdue, state }) => ({
+      (gossip?.members() ?? []).map(({ failing = "", id, isOverdue, state }) => ({
         name: id.node_id,
         failing,
         state: isOverdue ? "dead" : state,
       })),
-    tell: (failing) => gossip.tellFailing?.(failing),
+    tell: (failing) => gossip?.tellFailing?.(failing),
   };
 }

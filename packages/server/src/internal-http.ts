@@ -33,6 +33,7 @@ export {
   textBytes,
   valueBytes,
 } from "./http/key-value-input.ts";
+export { type KnownNode, knownNodes } from "./http/known-nodes.ts";
 export { recipientOf, sendLong } from "./http/long-reply.ts";
 export { leaderLabel, raftStatus } from "./http/node-status.ts";
 export {

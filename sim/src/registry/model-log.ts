@@ -11,10 +11,12 @@ import {
   PendingState,
 } from "@caucus/kv";
 import { type RegistryCommand, readRegistryHead } from "@caucus/kv/registry";
+import { packRows, SharedFeed } from "@caucus/registry/internal";
 import { MEMBERS, type RegistryWorld } from "./registry-world.ts";
 
 export class Replica {
   readonly state: PendingState = new PendingState({ get: () => undefined, scan: () => [] });
+  readonly shared: SharedFeed = new SharedFeed(packRows);
   /** How long after its commit it applies an entry. */
   lagMs = 1;
   #busyUntilMs = 0;

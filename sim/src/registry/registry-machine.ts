@@ -1,6 +1,7 @@
 /** A machine with the real registry of a node, and the health of the services that run beside it. */
 import { silentLogger } from "@caucus/base";
 import { newRegistration, type Registration, type RegistryUser } from "@caucus/registry";
+import { metaOfFacts } from "@caucus/registry/internal";
 import { type Leadership, Registry, type Rumour } from "@caucus/registry/simulation";
 import type { ModelLog } from "./model-log.ts";
 import { MEMBERS, NAMESAKE, type RegistryWorld } from "./registry-world.ts";
@@ -9,6 +10,9 @@ import { virtualLink } from "./virtual-link.ts";
 /** After this silence, gossip calls a node dead. */
 const GOSSIP_MS = 4_000;
 const DATE_ORIGIN_MS = 1e12;
+/** The machines from this number on are agents that don't gossip. */
+const FIRST_OF_FLEET = 6;
+const NO_GOSSIP = metaOfFacts({ version: "0.6.0" });
 const NOTHING: readonly Registration[] = [];
 
 export interface Site {
@@ -55,6 +59,10 @@ export class RegistryMachine {
     this.name = `${number < MEMBERS ? "member" : "agent"}-${number}`;
   }
 
+  get isOfFleet(): boolean {
+    return this.number >= FIRST_OF_FLEET;
+  }
+
   get isStalled(): boolean {
     return this.#world.scheduler.nowMs < this.#stalledUntilMs;
   }
@@ -79,6 +87,7 @@ export class RegistryMachine {
       member,
       after,
       isReachable,
+      isOfFleet: this.isOfFleet,
       hear: (node) => this.#tell(node),
     });
     let hear: RegistryProcess["hear"] = () => {};
@@ -102,7 +111,7 @@ export class RegistryMachine {
       definition: {
         name,
         address: `10.0.0.${number + 1}`,
-        meta: [],
+        meta: this.isOfFleet ? NO_GOSSIP : [],
         gossipName: name,
         session: String(life),
       },
@@ -116,7 +125,8 @@ export class RegistryMachine {
           );
         }),
       witness: {
-        rumours: () => site.machines.map(({ rumour }) => rumour),
+        rumours: () =>
+          site.machines.flatMap((each) => (this.isOfFleet || each.isOfFleet ? [] : each.rumour)),
         tell: (failing) => {
           this.#failing = failing;
         },

@@ -56,6 +56,18 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     registry("core/presences", "silenceMs >= LAPSE_MS && isLost", "isLost"),
   ),
   mutant(
+    "agent without gossip lapses like one with",
+    registry("core/presences", "hasLapsed = gossips(node)", "hasLapsed = true"),
+  ),
+  mutant(
+    "shared page leaves out changes",
+    registry("member/shared-feed", "after <= index", "true"),
+  ),
+  mutant(
+    "old shared page counts as complete",
+    registry("member/shared-feed", "next.index === next.seenIndex ? chunk.head : undefined", "now"),
+  ),
+  mutant(
     "restart gets no grace",
     registry("core/presences", "silenceMs >= (node.downAtMs || GRACE_MS)", "silenceMs >= LAPSE_MS"),
   ),

@@ -4,6 +4,7 @@
  */
 import { setImmediate } from "node:timers/promises";
 import { type RegistryCommand, readRegistryEvent, readRegistryNode } from "@caucus/kv/registry";
+import { factsOf } from "@caucus/registry/internal";
 import { Counters } from "../kernel/counters.ts";
 import { Dice } from "../kernel/dice.ts";
 import { Scheduler } from "../kernel/scheduler.ts";
@@ -132,7 +133,8 @@ class RegistrySimulation implements Site {
       counters.add("instances hidden");
       return;
     }
-    const isLost = this.machines.find(({ name }) => name === command.node)?.rumour.state !== "live";
+    const machine = this.machines.find(({ name }) => name === command.node);
+    const isLost = machine?.isOfFleet || machine?.rumour.state !== "live";
     counters.add(isLost ? "marked down" : "marked down without gossip");
     this.#verdicts.markedDown(command.node, isLost, this.#leaderMs());
   }
@@ -167,7 +169,10 @@ class RegistrySimulation implements Site {
     const [witness] = this.machines.flatMap(({ process }) => process?.registry ?? []);
     const [victim] = SERVICES.flatMap((name) => {
       const entries = witness?.isLoaded ? witness.available(name) : [];
-      return entries.length > 1 ? entries.filter(({ instance }) => instance.id === "probed-1") : [];
+      const told = entries.filter(
+        ({ instance, node }) => instance.id === "probed-1" && !factsOf(node),
+      );
+      return entries.length > 1 ? told : [];
     });
     if (victim === undefined) return;
     const { id, node, service } = victim.instance;

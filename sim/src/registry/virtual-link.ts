@@ -1,6 +1,7 @@
 /** The calls of one process to the members, over a network that loses and delays them. */
 import { CaucusError } from "@caucus/base";
-import { FEED_PAGE, readFeedPage } from "@caucus/kv/registry";
+import { FEED_PAGE, type FeedCursor, type FeedPage, readFeedPage } from "@caucus/kv/registry";
+import { unpacked } from "@caucus/registry/internal";
 import type { ClusterLink } from "@caucus/registry/simulation";
 import type { ModelLog, Replica } from "./model-log.ts";
 import { MEMBERS, type RegistryWorld } from "./registry-world.ts";
@@ -13,6 +14,8 @@ export interface LinkParts {
   readonly log: ModelLog;
   /** The member that it is, if any. */
   readonly member: number | undefined;
+  /** Whether it is an agent that doesn't gossip. */
+  readonly isOfFleet?: boolean;
   readonly isReachable: () => boolean;
   /** Runs an event in the calling process. */
   readonly after: (ms: number, event: () => void) => () => void;
@@ -53,7 +56,7 @@ export function virtualLink(parts: LinkParts): ClusterLink {
         const replica = log.replicas[member ?? dice.integer(MEMBERS)] as Replica;
         let isAnswered = false;
         const read = (): void => {
-          const page = isAnswered ? undefined : readFeedPage(replica.state, cursor);
+          const page = isAnswered ? undefined : pageOf(replica, cursor, parts.isOfFleet);
           isAnswered = true;
           if (page !== undefined)
             answer({ cluster: "c", page: FEED_PAGE.decode(FEED_PAGE.encode(page)) });
@@ -76,4 +79,14 @@ export function virtualLink(parts: LinkParts): ClusterLink {
     latestIndex: () =>
       call(CALL_MS_MAX, (answer) => log.leader !== undefined && answer(log.truth.index)),
   };
+}
+
+function pageOf(
+  { shared, state }: Replica,
+  cursor: FeedCursor,
+  isOfFleet = false,
+): FeedPage | undefined {
+  if (!isOfFleet) return readFeedPage(state, cursor);
+  const page = shared.read(state, cursor);
+  return page && unpacked(page);
 }

@@ -15,13 +15,13 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["grpc", "driver core wire"],
   ["kv", "core wire model"],
   ["registry", "member probes driver core"],
-  ["agent", "internal.ts registry-link.ts agent.ts rights.ts forwarding members"],
+  ["agent", "internal.ts registry-link.ts fleet-reader.ts agent.ts rights.ts forwarding members"],
   ["server", "requests metrics locks waits streams http answers auth audit memory admission"],
   ["etcd", "source metrics transport services calls generated"],
   ["consul", "internal.ts acl files sessions txn writes reads keys hcl filter calls options.ts"],
   [
     "http",
-    "index.ts registry-link.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts relay auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",
+    "index.ts registry-link.ts fleet-reader.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts relay auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",
   ],
   ["cli", "commands launch daemon options framework"],
 ]);

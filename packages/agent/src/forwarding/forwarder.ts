@@ -10,14 +10,9 @@ import {
 } from "@caucus/node/internal";
 import { foreignCluster, isForwarded, relayedHeaders } from "../members/forwarded-headers.ts";
 import type { Attempt, MemberPool, PooledMember } from "../members/member-pool.ts";
+import { type MemberAnswer, relayCall } from "../members/relay-call.ts";
 import { encodeRelayed } from "../members/relay-messages.ts";
-import { relayCall } from "./relay-call.ts";
-import {
-  type ForwardedRequest,
-  type MemberAnswer,
-  type SendOutcome,
-  sendToMember,
-} from "./send-to-member.ts";
+import { type ForwardedRequest, type SendOutcome, sendToMember } from "./send-to-member.ts";
 import { SocketTunnel } from "./socket-tunnel.ts";
 
 /** The pause between two rounds over members that all lack a leader, and the most time for all rounds. */
@@ -43,9 +38,13 @@ export class Forwarder {
     this.#pool = pool;
   }
 
+  get hasMember(): boolean {
+    return this.#pool.hasMember;
+  }
+
   /** What this node can do with requests now, as a sentence for `/readyz`. */
   describe(): string {
-    const state = this.#pool.members().length === 0 ? "fail for now" : "are passed on";
+    const state = this.hasMember ? "are passed on" : "fail for now";
     return `requests for the cluster ${state}: ${this.#pool.summary}`;
   }
 

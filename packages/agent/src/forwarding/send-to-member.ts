@@ -1,9 +1,9 @@
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { Readable } from "node:stream";
 import { ASKS_OTHERS_HEADER } from "@caucus/node/internal";
 import { answeredHeaders, forwardedHeaders } from "../members/forwarded-headers.ts";
 import type { PooledMember } from "../members/member-pool.ts";
+import type { CallOutcome, MemberAnswer } from "../members/relay-call.ts";
 import type { RelayedRequest } from "../members/relay-messages.ts";
 import { whenConnected } from "../members/when-connected.ts";
 
@@ -29,22 +29,12 @@ export interface ReadRequest extends Omit<RelayedRequest, "headers" | "query" | 
   readonly body: Buffer | undefined;
 }
 
-/** An answer without the headers of its connection. */
-export interface MemberAnswer {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly body: Buffer | Readable;
-}
-
 export type SendOutcome =
-  /** The answer has begun. */
-  | { readonly kind: "answered"; readonly answer: MemberAnswer }
+  | CallOutcome
   /** The member has accepted a WebSocket, which `socket` now carries. */
   | { readonly kind: "upgraded"; readonly answer: IncomingMessage; readonly socket: Socket }
   /** There was no connection, so the member knows nothing of the request, and its body is unread. */
-  | { readonly kind: "unreachable"; readonly why: string }
-  /** The connection broke before the answer. The member may have executed the request. */
-  | { readonly kind: "lost"; readonly why: string };
+  | { readonly kind: "unreachable"; readonly why: string };
 
 /**
  * Passes a client's request on to one member over HTTP, with its body as it arrives. Ends the request when the

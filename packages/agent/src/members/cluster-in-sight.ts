@@ -8,6 +8,8 @@ export interface MemberInSight {
   readonly address: Address;
   /** False for a member that has only just come into sight: it may be long gone. */
   readonly isLive: boolean;
+  /** Set for a seed that no member has listed, such as a load balancer. It has no label. */
+  readonly isSeed?: boolean;
 }
 
 export interface ClusterInSight {
@@ -15,6 +17,8 @@ export interface ClusterInSight {
   readonly cluster: string | undefined;
   /** The members that are not silent; may be empty. */
   readonly members: readonly MemberInSight[];
+  /** Set if none of them has answered lately, although each is worth a try. */
+  readonly isOutOfReach?: boolean;
   /** What gossip shows, in words. */
   readonly summary: string;
 }

@@ -1,20 +1,25 @@
-/** The calls that an agent itself makes to members: JSON in both directions, each with a timeout. */
-import { once } from "node:events";
-import type { ClientRequest, IncomingMessage } from "node:http";
+/** The calls that an agent itself makes to members, each with a timeout. */
 import { CaucusError, isErrorCode, isErrorReason } from "@caucus/base";
 import { commandError, INVALID_CREDENTIAL } from "@caucus/node";
 import { AGENT_TOKEN_HEADER, FOR_CONSUL_HEADER } from "@caucus/node/internal";
-import { forwardedHeaders } from "./forwarded-headers.ts";
+import { ANSWERED_MS } from "./gossiped-members.ts";
+import { MemberExchange, type WholeAnswer } from "./member-exchange.ts";
 import type { Attempt, MemberPool, PooledMember } from "./member-pool.ts";
-import { whenConnected } from "./when-connected.ts";
+import { FLEET_FEED } from "./relay-messages.ts";
 
 /**
  * The timeout of each kind of call. A member gives a write five seconds. `can` is a question about a
  * right, and its timeout begins with the connection. All other kinds belong to the registry.
  */
 const TIMEOUTS_MS = { feed: 8_000, renew: 1_000, read: 2_000, write: 6_000, can: 2_000 } as const;
-/** For this long, the answer to a renewal shows that a member can be reached. */
-const ANSWERED_MS = 3_000;
+const FLEET_TIMEOUTS_MS = {
+  ...TIMEOUTS_MS,
+  feed: FLEET_FEED.waitMsMax + 10_000,
+  renew: 4_000,
+} as const;
+/** For so long, an agent without gossip stays with a member that has no leader. A whole fleet would move. */
+const ELECTION_WAIT_MS = 3_000;
+const MOVED = "its renewals go to another member";
 /** A page of the feed ends within 50 rows after 256 KiB. */
 const REGISTRY_BYTES_MAX: number = 4 * 1_024 * 1_024;
 const CAN_BYTES_MAX: number = 16 * 1_024;
@@ -26,6 +31,11 @@ const OF_MEMBER = /^(unavailable|no_leader|timeout|overloaded|poisoned|wrong_clu
 const OF_CLIENT = /^(unauthenticated|permission_denied|rate_limited)$/;
 
 export type JsonAnswer = Readonly<Record<string, unknown>>;
+
+interface Answer {
+  readonly whole: WholeAnswer;
+  readonly json: JsonAnswer;
+}
 
 interface Question {
   readonly kind: keyof typeof TIMEOUTS_MS;
@@ -40,9 +50,10 @@ interface Question {
 export class MemberCalls {
   readonly #pool: MemberPool;
   /** The calls of the registry that wait for their answer. */
-  readonly #open = new Set<ClientRequest>();
+  readonly #open = new Set<MemberExchange>();
   /** The read of the feed that waits at a member. */
-  #feeding: { readonly label: number; readonly sending: ClientRequest } | undefined;
+  #feeding: MemberExchange | undefined;
+  #failingSinceMs: number | undefined;
   #hasRegistryEnded = false;
   #renewedMs: number = Number.NEGATIVE_INFINITY;
 
@@ -50,8 +61,13 @@ export class MemberCalls {
     this.#pool = pool;
     // A member that has failed, for example because it can't reach its leader, has no news either.
     pool.onFailure = ({ label }) => {
-      if (this.#feeding?.label !== label || this.#membersFor("feed")[0]?.label === label) return;
-      this.#feeding.sending.destroy(new Error("another member is preferred"));
+      if (
+        pool.listed ||
+        this.#feeding?.member.label !== label ||
+        this.#membersFor("feed")[0]?.label === label
+      )
+        return;
+      this.#feeding.cancel("another member is preferred");
     };
   }
 
@@ -62,9 +78,18 @@ export class MemberCalls {
 
   /** Resolves with a member's answer, or rejects with CaucusError. A write is never executed twice. */
   async ask(question: Question): Promise<JsonAnswer> {
+    return (await this.#ask(question)).json;
+  }
+
+  /** Like `ask`, for an answer that is not JSON. */
+  async exchange(question: Question): Promise<WholeAnswer> {
+    return (await this.#ask(question)).whole;
+  }
+
+  async #ask(question: Question): Promise<Answer> {
     const { bearer, kind } = question;
     if (bearer !== undefined && !BEARER.test(bearer)) throw commandError(INVALID_CREDENTIAL);
-    const attempt = (member: PooledMember): Promise<Attempt<JsonAnswer>> =>
+    const attempt = (member: PooledMember): Promise<Attempt<Answer>> =>
       this.#attempt(member, question);
     return await this.#pool.tryMembers(this.#membersFor(kind), "not_applied", attempt);
   }
@@ -72,7 +97,7 @@ export class MemberCalls {
   /** Ends the calls of the registry for good. Forwarded requests and questions about rights go on. */
   endRegistry(): void {
     this.#hasRegistryEnded = true;
-    for (const sending of this.#open) sending.destroy(new Error("the registry has stopped"));
+    for (const exchange of this.#open) exchange.cancel("the registry has stopped");
   }
 
   /**
@@ -83,79 +108,121 @@ export class MemberCalls {
     if (kind === "can") return this.#pool.members();
     if (this.#hasRegistryEnded) return [];
     const isAnswering = performance.now() - this.#renewedMs <= ANSWERED_MS;
-    return this.#pool.members({ orLost: isAnswering || kind === "feed" || kind === "renew" });
+    const members = this.#pool.members({
+      orLost: isAnswering || kind === "feed" || kind === "renew",
+    });
+    // The feed asks only the first. When all have failed, each seed must still get its turn.
+    const isSearching = kind === "feed" && this.#pool.listed && members[0]?.hasFailed;
+    return isSearching ? members.slice(Math.floor(Math.random() * members.length)) : members;
   }
 
-  async #attempt(member: PooledMember, question: Question): Promise<Attempt<JsonAnswer>> {
+  async #attempt(member: PooledMember, question: Question): Promise<Attempt<Answer>> {
     const { kind } = question;
-    const sending = this.#send(member, question);
-    let answer: IncomingMessage;
-    let value: JsonAnswer;
+    const exchange = this.#begin(member, question);
+    let answer: WholeAnswer;
     try {
-      [answer] = (await once(sending, "response")) as [IncomingMessage];
-      value = await jsonOf(answer, kind === "can" ? CAN_BYTES_MAX : REGISTRY_BYTES_MAX);
+      answer =
+        (this.#pool.listed && (await this.#relayed(exchange, kind))) ??
+        (await exchange.overHttp(kind === "can"));
     } catch (thrown) {
-      const { code, message: why } = thrown as NodeJS.ErrnoException;
-      const mayHaveWritten = kind === "write" && code !== "ECONNREFUSED";
+      const { message: why } = thrown as Error;
+      const mayHaveWritten = kind === "write" && exchange.mayHaveArrived;
       const outcome = mayHaveWritten ? "unknown" : "not_applied";
-      if (this.#hasRegistryEnded && kind !== "can") throw this.#pool.noMember([why], outcome);
+      if (why === MOVED || (this.#hasRegistryEnded && kind !== "can"))
+        throw this.#pool.noMember([why], outcome);
       // The position of a read of the feed may be out of date by now.
       return { kind: "failed", why, outcome, isFinal: mayHaveWritten || kind === "feed" };
     } finally {
-      this.#open.delete(sending);
-      if (this.#feeding?.sending === sending) this.#feeding = undefined;
+      this.#open.delete(exchange);
+      if (this.#feeding === exchange) this.#feeding = undefined;
     }
-    if (kind === "renew") this.#renewedMs = performance.now();
-    const isClear = kind !== "can" || typeof value["allowed"] === "boolean";
-    if (answer.statusCode === 200 && isClear) return { kind: "answered", value };
-    const error = errorOf(answer, value, kind);
-    if (kind === "can" ? OF_CLIENT.test(error.code) : !OF_MEMBER.test(error.code)) throw error;
-    const why = `it answers with ${answer.statusCode}`;
-    if (kind === "can") return { kind: "failed", why };
-    return { kind: "failed", why, error, isFinal: kind === "feed" || kind === "write" };
+    this.#pool.listed?.heard(answer.headers["caucus-cluster"]);
+    const judged = judge(answer, kind, this.#pool.listed !== undefined && kind === "feed");
+    if (kind === "renew") this.#noteRenewal(member, judged);
+    return judged;
   }
 
-  #send(member: PooledMember, question: Question): ClientRequest {
+  #begin(member: PooledMember, question: Question): MemberExchange {
     const { agentToken = "", bearer, body, isOfConsul, kind, path } = question;
-    const headers = forwardedHeaders({}, member.cluster);
-    if (bearer !== undefined) headers.authorization = `Bearer ${bearer}`;
+    const { listed } = this.#pool;
+    const headers: Record<string, string> = {};
+    if (bearer !== undefined) headers["authorization"] = `Bearer ${bearer}`;
     if (BEARER.test(agentToken)) headers[AGENT_TOKEN_HEADER] = agentToken;
     if (isOfConsul === true) headers[FOR_CONSUL_HEADER] = "true";
-    if (body !== undefined) headers["content-type"] = "application/json";
-    const sending = member.request({ method: body === undefined ? "GET" : "POST", path, headers });
-    const startTimer = (): void => {
-      const ms = TIMEOUTS_MS[kind];
-      const timer = setTimeout(() => sending.destroy(new Error(`no answer within ${ms} ms`)), ms);
-      sending.once("close", () => clearTimeout(timer));
-    };
-    if (kind === "can") whenConnected(sending, startTimer);
-    else {
-      startTimer();
-      this.#open.add(sending);
+    const exchange = new MemberExchange(member, {
+      path,
+      cluster:
+        kind === "feed" && listed?.mayNameCluster(member.address) ? undefined : member.cluster,
+      headers,
+      body: body && JSON.stringify(body),
+      timeoutMs: (listed ? FLEET_TIMEOUTS_MS : TIMEOUTS_MS)[kind],
+      answerBytesMax: kind === "can" ? CAN_BYTES_MAX : REGISTRY_BYTES_MAX,
+    });
+    if (kind !== "can") this.#open.add(exchange);
+    if (kind === "feed") this.#feeding = exchange;
+    return exchange;
+  }
+
+  async #relayed(
+    exchange: MemberExchange,
+    kind: Question["kind"],
+  ): Promise<WholeAnswer | undefined> {
+    const answer = await exchange.overRelay();
+    if (answer !== undefined || kind !== "feed") return answer;
+    throw new Error(
+      "it takes no agent without gossip: it is stopping, full, no member, or older than 0.6.0",
+    );
+  }
+
+  /** Throws the error of a member with which the agent should stay for now. */
+  #noteRenewal(member: PooledMember, judged: Attempt<unknown>): void {
+    const nowMs = performance.now();
+    this.#renewedMs = nowMs;
+    if (judged.kind === "answered") this.#pool.renewedAt(member);
+    if (this.#pool.listed === undefined) return;
+    if (judged.kind === "answered") {
+      this.#failingSinceMs = undefined;
+      // Only renewals show that a member still has a leader, so the feed goes where they go.
+      if (this.#feeding?.member.relay !== member.relay) this.#feeding?.cancel(MOVED);
+      return;
     }
-    if (kind === "feed") this.#feeding = { label: member.label, sending };
-    return sending.on("error", () => {}).end(body && JSON.stringify(body));
+    this.#failingSinceMs ??= nowMs;
+    if (judged.error && nowMs - this.#failingSinceMs < ELECTION_WAIT_MS) throw judged.error;
+    this.#failingSinceMs = nowMs;
   }
 }
 
-async function jsonOf(answer: IncomingMessage, bytesMax: number): Promise<JsonAnswer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) throw new Error("its answer is too long");
-    chunks.push(chunk);
+/** Throws a refusal that every member would give. */
+function judge(answer: WholeAnswer, kind: Question["kind"], isBinary: boolean): Attempt<Answer> {
+  const json = isBinary && answer.status === 200 ? {} : jsonOf(answer);
+  const isFinal = kind === "feed" || kind === "write";
+  if (json === undefined)
+    return {
+      kind: "failed",
+      why: "its answer is not JSON",
+      outcome: kind === "write" ? "unknown" : "not_applied",
+      isFinal,
+    };
+  const isClear = kind !== "can" || typeof json["allowed"] === "boolean";
+  if (answer.status === 200 && isClear) return { kind: "answered", value: { whole: answer, json } };
+  const error = errorOf(answer, json, kind);
+  if (kind === "can" ? OF_CLIENT.test(error.code) : !OF_MEMBER.test(error.code)) throw error;
+  const why = `it answers with ${answer.status}`;
+  if (kind === "can") return { kind: "failed", why };
+  return { kind: "failed", why: `${why}: ${error.message}`, error, isFinal };
+}
+
+function jsonOf({ bytes }: WholeAnswer): JsonAnswer | undefined {
+  try {
+    return Object(JSON.parse(bytes.toString()));
+  } catch {
+    return undefined;
   }
-  return Object(JSON.parse(Buffer.concat(chunks).toString()));
 }
 
 /** The error that a member's answer stands for. */
-function errorOf(
-  answer: IncomingMessage,
-  problem: JsonAnswer,
-  kind: Question["kind"],
-): CaucusError {
-  if (answer.statusCode === 404) {
+function errorOf(answer: WholeAnswer, problem: JsonAnswer, kind: Question["kind"]): CaucusError {
+  if (answer.status === 404) {
     const message = "its member has no registry, which begins with Caucus 0.3.0";
     return new CaucusError("unavailable", message, { outcome: "not_applied" });
   }

@@ -1,13 +1,14 @@
 import { Agent, type ClientRequest, type RequestOptions, request } from "node:http";
 import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import { type Address, CaucusError, formatAddress, HostCache, type Logger } from "@caucus/base";
-import type { GossipedNode, GossipService } from "@caucus/node";
 import { CLUSTER_SERVER_NAME, type NodeSecurity } from "@caucus/security";
 import { AGENT_PROOF_HEADER, agentProofOf } from "@caucus/security/internal";
-import { type ClusterInSight, clusterInSight, membersOf } from "./cluster-in-sight.ts";
+import { type ClusterInSight, clusterInSight } from "./cluster-in-sight.ts";
+import { ListedMembers } from "./listed-members.ts";
+import type { MemberLink, MemberSource, Sighting } from "./member-source.ts";
 import { RelayLink } from "./relay-link.ts";
 
-/** How often the pool looks into gossip. */
+/** How often the pool asks its source. */
 const LOOK_MS = 1_000;
 /** For how long others are preferred to a member that has failed or is busy. */
 const AVOIDED_MS = 10_000;
@@ -20,20 +21,17 @@ const ADDRESS_MS_MAX = 1_000;
 /** The most idle connections that are kept to one member. */
 const IDLE_MAX = 64;
 
-export type MemberGossip = Pick<GossipService, "members" | "seedCluster">;
 type Outcome = CaucusError["outcome"];
 
 /** A member, with the connections to it. */
-export interface PooledMember {
+export interface PooledMember extends Pick<MemberLink, "forwarding" | "relay" | "request"> {
   readonly label: number;
   readonly address: Address;
   readonly cluster: string | undefined;
   /** The member's label and address, for messages. */
   readonly name: string;
-  request(options: Pick<RequestOptions, "headers" | "method" | "path">): ClientRequest;
-  /** The open requests and WebSockets of clients. They have no timeout, so the pool must cut them. */
-  readonly forwarding: Set<ClientRequest>;
-  readonly relay: RelayLink;
+  /** Whether it is avoided, because a call has failed there lately. */
+  readonly hasFailed: boolean;
 }
 
 /** What has come of asking one member. */
@@ -49,36 +47,37 @@ export type Attempt<Value> =
       readonly outcome?: Outcome;
     };
 
-interface Link extends Pick<PooledMember, "forwarding" | "relay"> {
+interface Link extends MemberLink {
   readonly connections: Agent;
-  /** From 0 to 1; the lowest is preferred. It is random, so that agents spread over the members. */
-  readonly rank: number;
   busyUntilMs: number;
   failedUntilMs: number;
   isLost?: boolean;
 }
 
-/** The members that a node without Raft works with, as gossip shows them. */
+/** The members that a node without Raft works with. */
 export class MemberPool {
   /** Called after each failure of a member, whoever has met it. */
   onFailure: ((member: PooledMember) => void) | undefined;
-  readonly #gossip: MemberGossip;
+  /** Undefined if the agent gossips. */
+  readonly listed: ListedMembers | undefined;
+  readonly #source: MemberSource;
   readonly #security: NodeSecurity | undefined;
   readonly #logger: Logger;
   readonly #links = new Map<string, Link>();
   readonly #hosts = new HostCache();
   readonly #timer: NodeJS.Timeout;
-  #sight: ClusterInSight = clusterInSight([], undefined);
-  /** The members that gossip has shown last. It forgets dead nodes after a while. */
-  #known: readonly GossipedNode[] = [];
-  /** V19: set while all members are dead in gossip, which may only have lost datagrams. */
-  #lost: ClusterInSight | undefined;
+  #sighting: Sighting = {
+    sight: clusterInSight([], undefined),
+    lost: undefined,
+    present: new Set(),
+  };
   /** Holds until the next look, or until a member is avoided. */
   #ranked: readonly PooledMember[] | undefined;
   #isClosed = false;
 
-  constructor(gossip: MemberGossip, security: NodeSecurity | undefined, logger: Logger) {
-    this.#gossip = gossip;
+  constructor(source: MemberSource, security: NodeSecurity | undefined, logger: Logger) {
+    this.#source = source;
+    this.listed = source instanceof ListedMembers ? source : undefined;
     this.#security = security;
     this.#logger = logger;
     this.#timer = setInterval(() => this.#look(), LOOK_MS).unref();
@@ -87,33 +86,37 @@ export class MemberPool {
 
   /** The cluster that requests go to, if there is one. */
   get cluster(): string | undefined {
-    return (this.#lost ?? this.#sight).cluster;
+    return (this.#sighting.lost ?? this.#sighting.sight).cluster;
   }
 
-  /** What gossip shows, in words. */
+  get hasMember(): boolean {
+    return this.members().length > 0 && this.#sighting.sight.isOutOfReach !== true;
+  }
+
+  /** Which members are in sight, in words. */
   get summary(): string {
-    return this.#sight.summary;
+    return this.#sighting.sight.summary;
   }
 
   /** The members that may answer, the best first. `orLost` takes the dead ones if none is left. */
   members({ orLost = false }: { readonly orLost?: boolean } = {}): readonly PooledMember[] {
-    if (orLost && this.#lost) return this.#rank(this.#lost);
-    this.#ranked ??= this.#rank(this.#sight);
+    const { lost, sight } = this.#sighting;
+    if (orLost && lost) return this.#rank(lost);
+    this.#ranked ??= this.#rank(sight);
     return this.#ranked;
   }
 
   #rank({ cluster, members }: ClusterInSight): readonly PooledMember[] {
     const nowMs = performance.now();
     return members
-      .map(({ address, isLive, label }) => {
-        const { busyUntilMs, connections, failedUntilMs, forwarding, rank, relay } =
+      .map(({ address, isLive, isSeed = false, label }) => {
+        const { busyUntilMs, failedUntilMs, forwarding, rank, relay, request } =
           this.#linkTo(address);
-        const penalty = failedUntilMs > nowMs ? 4 : busyUntilMs > nowMs ? 2 : 0;
-        const place = rank + (isLive ? 0 : 1) + penalty;
-        const name = `node ${label} at ${formatAddress(address)}`;
-        const request: PooledMember["request"] = (options) =>
-          this.#request({ ...options, ...address, agent: connections });
-        return { address, cluster, forwarding, label, name, relay, request, place };
+        const hasFailed = failedUntilMs > nowMs;
+        const penalty = hasFailed ? 4 : busyUntilMs > nowMs ? 2 : 0;
+        const place = (rank + Number(isSeed)) / 2 + (isLive ? 0 : 1) + penalty;
+        const name = `${isSeed ? "the seed" : `node ${label} at`} ${formatAddress(address)}`;
+        return { address, cluster, forwarding, hasFailed, label, name, relay, request, place };
       })
       .sort((a, b) => a.place - b.place);
   }
@@ -147,6 +150,15 @@ export class MemberPool {
     throw last?.error ?? this.noMember(failures, last?.outcome ?? outcome);
   }
 
+  /** Takes the cluster and the members that a page of the feed has named. */
+  learn(cluster: string, listing: string): void {
+    if (!this.#isClosed && this.listed?.learn(cluster, listing)) this.#look();
+  }
+
+  renewedAt({ address }: PooledMember): void {
+    this.#linkTo(address).renewedMs = performance.now();
+  }
+
   /** Prefers others to a busy member for a while. It still comes before those that have failed. */
   avoid({ address }: PooledMember): void {
     this.#linkTo(address).busyUntilMs = performance.now() + AVOIDED_MS;
@@ -155,17 +167,12 @@ export class MemberPool {
 
   /** The error for a request that no member has answered. */
   noMember(failures: readonly string[], outcome: Outcome): CaucusError {
-    const unseen =
-      this.#security === undefined
-        ? this.summary
-        : "gossip shows none of the cluster of its seeds; check its seeds and its secret";
+    const unseen = this.#security === undefined ? this.summary : this.#source.advice;
     const why = failures.length === 0 ? unseen : this.shown(failures.join("; "));
     const message = `no member of the cluster can be reached from this node, which is an agent: ${why}`;
-    // Without seeds or a member in sight, waiting is in vain.
-    const isAlone = this.#known.length === 0 && this.#gossip.seedCluster?.().kind === "open";
     const options = {
       outcome,
-      retryAfterSeconds: isAlone ? undefined : 1,
+      retryAfterSeconds: this.#source.isAlone ? undefined : 1,
       reason: "no_member",
     } as const;
     return new CaucusError("unavailable", message, options);
@@ -202,40 +209,21 @@ export class MemberPool {
     });
   }
 
-  /**
-   * H181: gossip may only have lost datagrams, as a busy machine does. So with no other member to turn
-   * to, one that still answers on its relay does not count as dead.
-   */
-  #nodes(): readonly GossipedNode[] {
-    const nodes = this.#gossip.members();
-    if (nodes.some(({ cluster, state }) => cluster !== undefined && state === "live")) return nodes;
-    return nodes.map((node) => {
-      const isHeard = this.#links.get(node.apiAddress ?? "")?.relay.isHeard;
-      return isHeard && node.state === "dead" ? { ...node, state: "unknown" } : node;
-    });
-  }
-
   #look(): void {
-    const nodes = this.#nodes();
-    const used = this.cluster;
+    const [used, before] = [this.cluster, this.#sighting];
     this.#ranked = undefined;
-    this.#sight = clusterInSight(nodes, used, this.#gossip.seedCluster?.());
-    const members = nodes.filter(({ cluster }) => cluster !== undefined);
-    if (members.length > 0) this.#known = members;
-    const isHeard = members.some(({ state }) => state === "live" || state === "unknown");
-    const lost = isHeard ? [] : this.#known.filter(({ state }) => state === "dead");
-    const cluster = used ?? this.#sight.cluster;
-    const revived = lost.map((node): GossipedNode => ({ ...node, state: "unknown" }));
-    const wasLost = this.#lost !== undefined;
-    this.#lost = lost.length > 0 && cluster !== undefined ? membersOf(cluster, revived) : undefined;
-    if (this.#lost && !wasLost)
-      this.#logger.warn("gossip shows no live member, so requests for the cluster fail");
-    else if (wasLost && isHeard) this.#logger.info("gossip shows a member again");
-    // A member that has left still completes its answers. One that is dead may have lost its network
-    // or its power, and nothing would ever end its connections. Watches and WebSockets must not outlast
-    // the change to another cluster.
-    const kept = this.cluster === used ? nodes.filter(({ state }) => state !== "dead") : [];
-    this.#cut(addressesOf(kept), addressesOf(lost));
+    this.#sighting = this.#source.look(
+      { known: this.#links, to: (address) => this.#linkTo(address) },
+      used,
+    );
+    if (this.#sighting === before) return;
+    const { lost, present } = this.#sighting;
+    // Watches and WebSockets must not outlast the change to another cluster.
+    const isSame = used === undefined || this.cluster === used;
+    this.#cut(
+      isSame ? present : new Set(),
+      new Set(lost?.members.map(({ address }) => formatAddress(address))),
+    );
   }
 
   /** Cuts the connections to members that are not `present`, except the agent's calls to `lost` ones. */
@@ -265,8 +253,10 @@ export class MemberPool {
     };
     const connections = this.#security === undefined ? new Agent(pooling) : new TlsAgent(pooling);
     const forwarding = new Set<ClientRequest>();
-    const relay = new RelayLink(this.#security, forwarding);
-    const link = {
+    const relay = new RelayLink(this.#security, forwarding, this.listed === undefined);
+    const link: Link = {
+      request: (options) => this.#request({ ...options, ...address, agent: connections }),
+      renewedMs: Number.NEGATIVE_INFINITY,
       connections,
       forwarding,
       relay,
@@ -277,8 +267,4 @@ export class MemberPool {
     this.#links.set(text, link);
     return link;
   }
-}
-
-function addressesOf(nodes: readonly GossipedNode[]): ReadonlySet<string | undefined> {
-  return new Set(nodes.map(({ apiAddress }) => apiAddress));
 }

@@ -21,15 +21,20 @@ const CONNECTION = {
   backlogBytesMax: Number.POSITIVE_INFINITY,
 } as const;
 
+/** Without gossip, only pings notice a dead member. Renewals come sooner, so a relay in use needs none. */
+const PINGS_WITHOUT_GOSSIP = { intervalMs: 6_000, timeoutMs: 10_000 } as const;
+
 /** `declined`: the member serves only HTTP for now. An error says why it could not be reached. */
 export type Relay = GrpcConnection | "declined" | Error;
 
 type Request = (options: { path: string; headers: Record<string, string> }) => ClientRequest;
 
-/** H181: the one gRPC connection to a member. It is opened when a client first needs it. */
+/** H181: the one gRPC connection to a member. It is opened when a call first needs it. */
 export class RelayLink {
   readonly #security: NodeSecurity | undefined;
   readonly #forwarding: Set<ClientRequest>;
+  readonly #hasGossip: boolean;
+  #usedMs = 0;
   #connection: GrpcConnection | undefined;
   #opening: Promise<Relay> | undefined;
   #declinedUntilMs = 0;
@@ -37,7 +42,12 @@ export class RelayLink {
   #authorities: string | undefined;
 
   /** The pool cuts whatever is in `forwarding` when the member dies. */
-  constructor(security: NodeSecurity | undefined, forwarding: Set<ClientRequest>) {
+  constructor(
+    security: NodeSecurity | undefined,
+    forwarding: Set<ClientRequest>,
+    hasGossip: boolean,
+  ) {
+    this.#hasGossip = hasGossip;
     this.#security = security;
     this.#forwarding = forwarding;
   }
@@ -47,7 +57,18 @@ export class RelayLink {
     return this.#connection?.isDraining === false && this.#connection.silentMs < SILENCE_MS_MAX;
   }
 
+  /** Whether the connection is open, but the member has answered no ping. */
+  get isSilent(): boolean {
+    return this.#connection?.isDraining === false && !this.isHeard;
+  }
+
+  closeIfUnusedFor(ms: number): void {
+    if (this.#connection?.openCalls === 0 && performance.now() - this.#usedMs >= ms)
+      this.#connection.drain();
+  }
+
   get(request: Request): Relay | Promise<Relay> {
+    this.#usedMs = performance.now();
     this.#drainIfDistrusted();
     if (this.#connection?.isDraining === false) return this.#connection;
     if (performance.now() < this.#declinedUntilMs) return "declined";
@@ -85,6 +106,7 @@ export class RelayLink {
         if (begun.length > 0) socket.unshift(begun);
         this.#connection = new GrpcConnection(socket.setTimeout(0).setNoDelay(), {
           ...CONNECTION,
+          keepAlive: this.#hasGossip ? CONNECTION.keepAlive : PINGS_WITHOUT_GOSSIP,
           closed: forget,
         });
         this.#drainIfDistrusted();

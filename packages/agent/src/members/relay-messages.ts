@@ -7,6 +7,14 @@ export const RELAY_METHOD = "/caucus.Relay/Serve";
 /** Of any message. A longer answer has several. */
 export const RELAY_MESSAGE_BYTES_MAX: number = 128 * 1_024;
 
+/** The feed of an agent that doesn't gossip. Only a relay has this route. */
+export const FLEET_FEED = {
+  path: "/api/registry/shared-feed",
+  waitMsMax: 60_000,
+  membersHeader: "caucus-members",
+  rightsHeader: "caucus-rights-version",
+} as const;
+
 export type RelayedHeaders = Readonly<Record<string, string>>;
 export type RelayedQuery = Readonly<Record<string, string | readonly string[]>>;
 

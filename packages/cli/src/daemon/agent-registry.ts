@@ -3,7 +3,8 @@
 import { type Agent, RegistryLink } from "@caucus/agent/internal";
 import { CaucusError, type Logger } from "@caucus/base";
 import type { GossipService } from "@caucus/node";
-import { type RunningRegistry, startRegistry } from "@caucus/registry";
+import type { RunningRegistry } from "@caucus/registry";
+import { type NodeWithoutGossip, startRegistryOf } from "@caucus/registry/internal";
 import { readFailureText, readTextFile } from "../framework/text-file.ts";
 import { asksForRegistry } from "../options/registry-schema.ts";
 import type { AgentSettings } from "../options/settings.ts";
@@ -15,7 +16,7 @@ const READ_AGAIN_MS = 5_000;
 export function startAgentRegistry(
   { http: { security }, registry: settings }: AgentSettings,
   agent: Agent,
-  gossip: GossipService,
+  self: GossipService | NodeWithoutGossip,
   logger: Logger,
 ): RunningRegistry | undefined {
   if (settings === undefined) return undefined;
@@ -37,7 +38,7 @@ export function startAgentRegistry(
   const link = new RegistryLink(agent, token);
   const isSecured = security !== undefined;
   return withConsulDirectory(settings.consulDirectory, logger, (more) =>
-    startRegistry({ kind: "agent", link, isSecured }, gossip, { ...options, ...more }, logger),
+    startRegistryOf(self, { kind: "agent", link, isSecured }, { ...options, ...more }, logger),
   );
 }
 

@@ -7,6 +7,8 @@ import { connectionShares, filesLimit, RAISE_LIMIT } from "./open-files.ts";
 
 /** How often open files are counted, in ms. */
 const LOOK_MS = 1_000;
+/** Of the files that connections may have, agents without gossip leave a quarter to clients. */
+const FLEET_SHARE = 0.75;
 
 export interface OpenFilesWatchOptions {
   readonly filesMax: number;
@@ -59,7 +61,7 @@ export class OpenFilesWatch {
     const { clientsMax, etcd, filesMax, http, node } = this.#options;
     const open = await countOpenFiles(filesMax);
     if (open === undefined) return;
-    const { http: clients, undecided } = http.connections.counts();
+    const { fleet, http: clients, undecided } = http.connections.counts();
     const strangers = node?.connections.counts().grpc.open ?? 0;
     this.#used =
       open - clients.open - undecided.open - strangers - (etcd?.connections.counts().open ?? 0);
@@ -72,6 +74,7 @@ export class OpenFilesWatch {
     http.connections.setMax({
       clients: places,
       newcomers: shares.others,
+      fleet: Math.max(1, Math.floor(FLEET_SHARE * (shares.clients + (fleet?.open ?? 0)))),
       limit: isLow ? filesLimit(filesMax) : "connections_max",
     });
     // If less than half of the reserve is left, cut clients, even in mid-request. That is better

@@ -9,6 +9,7 @@ import { declared, type OptionSchema } from "../framework/command/option-schema.
 
 /** The flags of `caucus node` for gossip, and for the service that the node announces. */
 export interface GossipFlags {
+  readonly noGossip: boolean;
   readonly gossipAddr: string | undefined;
   readonly nodeName: string | undefined;
   readonly clusterId: string;
@@ -24,6 +25,10 @@ export interface GossipFlags {
 }
 
 export const GOSSIP_SCHEMA: OptionSchema<GossipFlags> = {
+  noGossip: {
+    type: "flag",
+    doc: "Keeps an agent out of gossip. It then needs no UDP, and keeps one outgoing connection to a member. Use that behind NAT, and in fleets of more than a few hundred agents.",
+  },
   gossipAddr: {
     type: "address",
     defaultText:
@@ -49,7 +54,7 @@ export const GOSSIP_SCHEMA: OptionSchema<GossipFlags> = {
   seed: {
     type: "address-list",
     aliases: ["seeds", "seed-gossip-addrs"],
-    doc: "Gossip addresses of other nodes, to find the cluster. Names are resolved again every minute. Without any, a node that uses one port for everything tries the addresses of --join.",
+    doc: "Gossip addresses of other nodes, to find the cluster. Names are resolved again every minute. Without any, a node that uses one port for everything tries the addresses of --join. With --no-gossip: HTTP addresses of members.",
   },
   gossipSeal: {
     type: "choice",

@@ -14,7 +14,7 @@ import {
 import { optionName } from "../framework/command/option-schema.ts";
 import { auditSettings } from "./audit-schema.ts";
 import { backupSettings } from "./backup-schema.ts";
-import type { GossipFlags } from "./gossip-schema.ts";
+import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
 import { jwtSettings } from "./jwt-schema.ts";
 import type { NodeFlags } from "./node-schema.ts";
 import { type ConsulFlags, consulSettings } from "./protocols/consul-schema.ts";
@@ -44,6 +44,17 @@ const MEMBER_FLAGS = [
   "etcdAddr",
 ] as const;
 
+const GOSSIP_ONLY_FLAGS = [
+  "clusterId",
+  "gossipSeal",
+  "intervalMs",
+  "phiThreshold",
+  "deadNodeGraceMs",
+  "markedForDeletionGraceMs",
+  "service",
+  "shard",
+] as const;
+
 /** Throws CaucusError `invalid_argument`, also for flags that only a member can use. */
 export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSettings {
   for (const field of MEMBER_FLAGS) {
@@ -60,7 +71,9 @@ export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSe
   const addresses = addressesOf(flags);
   const gossip = gossipOptions(flags, addresses);
   const registry = registrySettings(flags);
+  if (flags.noGossip) checkWithoutGossip(flags);
   return {
+    ...(flags.noGossip && { isWithoutGossip: true }),
     addresses,
     version,
     gossip,
@@ -68,6 +81,22 @@ export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSe
     dns: dnsSettings(flags),
     http: httpSettings(flags, addresses),
   };
+}
+
+function checkWithoutGossip(flags: NodeFlags): void {
+  const refuse = (message: string): never => {
+    throw new CaucusError("invalid_argument", message);
+  };
+  if (flags.seed.length === 0)
+    refuse("--no-gossip needs --seed with the HTTP addresses of members");
+  if (flags.gossipAddr !== undefined)
+    refuse(
+      "--gossip-addr has no effect with --no-gossip; --public-addr names the address of this machine",
+    );
+  for (const field of GOSSIP_ONLY_FLAGS) {
+    if (flags[field] !== Object(GOSSIP_SCHEMA[field]).default)
+      refuse(`--${optionName(field)} has no effect with --no-gossip`);
+  }
 }
 
 /**
@@ -103,6 +132,8 @@ export function resolveMemberSettings(
     if (flags[field] !== undefined)
       throw new CaucusError("invalid_argument", `--${optionName(field)} is for nodes without --id`);
   }
+  if (flags.noGossip)
+    throw new CaucusError("invalid_argument", "--no-gossip is for nodes without --id");
   const { storage } = flags;
   return {
     addresses,

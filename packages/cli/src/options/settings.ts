@@ -30,6 +30,8 @@ export interface AgentSettings {
   readonly addresses: Addresses;
   readonly version: string;
   readonly gossip: GossipOptions;
+  /** @internal If set, an agent takes only its name and its seeds from `gossip`. */
+  readonly isWithoutGossip?: boolean;
   readonly http: HttpSettings;
   /** Undefined unless the node answers DNS. */
   readonly dns?: DnsSettings | undefined;

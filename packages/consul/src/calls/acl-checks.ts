@@ -49,7 +49,7 @@ export function onNode(
 export function spelledNode(config: ConsulConfig, name?: string): string {
   const { registry } = registryOf(config);
   if (name === undefined)
-    return spellingOf({ name: registry.nodeName, gossipName: config.gossip?.self.node_id ?? "" });
+    return spellingOf({ name: registry.nodeName, gossipName: registry.givenName });
   const node = registry.isLoaded ? registry.catalog().node(foldCase(name)) : undefined;
   return node === undefined ? name : spellingOf(node);
 }

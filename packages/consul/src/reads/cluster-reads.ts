@@ -3,7 +3,13 @@ import { parseAddress } from "@caucus/base";
 import { aclAllows, spellingOf } from "@caucus/kv/internal";
 import { type GossipedNode, type NodeStatus, toHave } from "@caucus/node";
 import { foldCase } from "@caucus/registry";
-import { ABOUT_NODE, raftStatus, registryOf, userOf } from "@caucus/server/internal/http";
+import {
+  ABOUT_NODE,
+  knownNodes,
+  raftStatus,
+  registryOf,
+  userOf,
+} from "@caucus/server/internal/http";
 import { onNode, requireAcl, spelledNode } from "../calls/acl-checks.ts";
 import {
   type ConsulConfig,
@@ -24,7 +30,7 @@ export function registerClusterReads(routes: ConsulRoutes, context: ConsulContex
     const nodeName = spelledNode(config);
     const status = node.status();
     const isServer = status.state !== "gossip-only";
-    const members = config.gossip?.members() ?? [];
+    const members = knownNodes(config);
     const self = members.find(({ isSelf }) => isSelf);
     const revision = `caucus-${status.version}`;
     // Programs ask this when they start, which may be before the node has found its cluster.
@@ -69,7 +75,8 @@ function registerNodeLists(routes: ConsulRoutes, { config, node }: ConsulContext
   const { datacenter } = config.consul;
   const ofGossip = {
     access: "gossip:read",
-    config: { ...ABOUT_NODE, isOpenToAcl: true },
+    // An agent without gossip knows no versions and roles of the others, so it asks a member.
+    config: { ...(config.gossip && ABOUT_NODE), isOpenToAcl: true },
     takes: ["wan"],
     refuses: { filter: "the members can't be filtered" },
   } as const;
@@ -104,7 +111,7 @@ function registerNodeLists(routes: ConsulRoutes, { config, node }: ConsulContext
   );
 }
 
-/** The nodes of gossip, each with its name in the registry if it has one. */
+/** The known nodes, each with its name in the registry if it has one. */
 export function namedMembers(config: ConsulConfig): (readonly [string, GossipedNode])[] {
   const registry = config.registry?.registry;
   const nodes = registry?.stats().isLoaded === true ? registry.catalog().nodes() : [];
@@ -113,7 +120,7 @@ export function namedMembers(config: ConsulConfig): (readonly [string, GossipedN
       .filter(({ state }) => state !== "external")
       .map((each) => [each.gossipName, spellingOf(each)]),
   );
-  const members = config.gossip?.members() ?? [];
+  const members = knownNodes(config);
   return members.map((each) => [names.get(each.id.node_id) ?? each.id.node_id, each]);
 }
 
@@ -122,7 +129,7 @@ function memberBody(
   name: string,
   dc: string,
 ): object {
-  const { host = "", port = 0 } = parseAddress(id.gossip_advertise_addr) ?? {};
+  const { host = "", port = 0 } = parseAddress(id.gossip_advertise_addr, 0) ?? {};
   const role = label === undefined ? "node" : "consul";
   return {
     Name: name,

@@ -82,6 +82,10 @@ export class GrpcConnection {
     return this.#session.isDraining || this.#socket.destroyed;
   }
 
+  get openCalls(): number {
+    return this.#session.streamCount;
+  }
+
   /** What has gone wrong with the connection, if that is known. */
   get failure(): string | undefined {
     return this.#session.failure;

@@ -21,7 +21,7 @@ export function declareHttpSeries(server: Server, eventClients: () => number): M
     return [
       ["undecided", open("undecided")],
       ["http", open("http") + open("watching")],
-      ["grpc", open("grpc") + open("peers") + open("agents")],
+      ["grpc", open("grpc") + open("peers") + open("agents") + open("fleet")],
     ];
   });
   return (reply, audited, isStream = reply.getHeader("content-length") === undefined) => {

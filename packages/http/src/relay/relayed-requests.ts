@@ -1,6 +1,6 @@
 /** H182: makes a request of each relayed call, and has it admitted like one over HTTP. */
 import type { Socket } from "node:net";
-import type { RelayedRequest } from "@caucus/agent/internal";
+import { FLEET_FEED, type RelayedRequest } from "@caucus/agent/internal";
 import { assert, CaucusError } from "@caucus/base";
 import type { CallStream } from "@caucus/grpc/internal";
 import { CLIENT_FAULT_HEADER, rightsOf, type Standing, standingOf } from "@caucus/node/internal";
@@ -25,6 +25,7 @@ import { nameCluster } from "../hooks/cluster-header.ts";
 import type { Measure } from "../hooks/http-series.ts";
 import { tellRate } from "../hooks/rate-limit.ts";
 import type { HttpServerConfig } from "../options.ts";
+import { fleetFeedCall, jsonCall } from "./agent-calls.ts";
 import { RelayReply } from "./relay-reply.ts";
 import { RelayStream } from "./relay-stream.ts";
 
@@ -32,6 +33,7 @@ import { RelayStream } from "./relay-stream.ts";
 const WAITS_MAX = 65_536;
 const CALLS_MAX = 8_192;
 const REFUSAL_LINGER_MS = 500;
+const OF_AGENT = "registry:node";
 
 export interface RelayParts {
   readonly config: HttpServerConfig;
@@ -63,16 +65,26 @@ export class RelayedRequests {
     this.#parts = parts;
     this.#waits = new CallSlots(WAITS_MAX, parts.connections.strangers);
     this.#calls = new CallSlots(CALLS_MAX, parts.connections.strangers);
-    app.addHook("onRoute", ({ access, bodyLimit = 0, config, method, url }) => {
-      if (config?.relayed === undefined || method === "HEAD") return;
-      assert(access === "credential", `${url} needs a right, so it can't be relayed`);
-      const options = {
+    app.addHook("onRoute", (route) => {
+      const { access = "public", bodyLimit = SMALL_BODY_BYTES, config, method, url } = route;
+      const relayed = config?.isAskedByAgents ? jsonCall(app, route) : config?.relayed;
+      if (relayed === undefined || method === "HEAD") return;
+      assert(
+        access === "credential" || access === OF_AGENT,
+        `${url} needs a right, so it can't be relayed`,
+      );
+      this.#add(String(method), relayed, {
         url,
-        bodyLimit: Math.min(bodyLimit, SMALL_BODY_BYTES),
-        config: { access, isOfConsul: config.isOfConsul === true },
-      };
-      this.#routes.set(`${method} ${url}`, { ...config.relayed, method: String(method), options });
+        bodyLimit: relayed.readBody ? Math.min(bodyLimit, SMALL_BODY_BYTES) : 0,
+        config: {
+          access,
+          isOfConsul: config?.isOfConsul === true,
+          isForClients: config?.isForClients === true,
+        },
+      });
     });
+    const ofFeed = { url: FLEET_FEED.path, bodyLimit: 0, config: { access: OF_AGENT } } as const;
+    this.#add("GET", fleetFeedCall(parts.config), ofFeed);
     parts.server.metrics
       .series("caucus_http")
       .gaugeBy("relayed_calls", "Open calls of agents' relays.", "kind", () => [
@@ -106,7 +118,10 @@ export class RelayedRequests {
     };
     const { config, measure, server } = this.#parts;
     const reply = new RelayReply(request as Request, raw, route, config.logger);
-    raw.once("close", () => reply.sent && measure(reply));
+    raw.once("close", () => {
+      const status = reply.statusCode;
+      if (reply.sent) measure(reply, { status, isSuccess: status < 400, result: undefined });
+    });
     const begin = (): void => server.admission.admit(this.#applicantOf(stream, route, reply));
     // When a member fails, all of its waits arrive at the others at once.
     if (isBlockingQuery(reply.request)) {
@@ -115,6 +130,10 @@ export class RelayedRequests {
       crowd.enter(begin);
     } else begin();
     return raw;
+  }
+
+  #add(method: string, route: RelayedRoute, options: Route["options"]): void {
+    this.#routes.set(`${method} ${options.url}`, { ...route, method, options });
   }
 
   #applicantOf(stream: CallStream, route: Route, reply: RelayReply): Applicant {
@@ -139,7 +158,11 @@ export class RelayedRequests {
   }
 
   async #authenticate(request: Request): Promise<Standing> {
-    request.call = newCall(request, request.ticket.connection, "credential");
+    request.call = newCall(
+      request,
+      request.ticket.connection,
+      isOfAgent(request) ? OF_AGENT : "credential",
+    );
     request.caller = await this.#parts.server.authenticate(request.call);
     request.standing = standingOf(rightsOf(request.caller));
     return request.standing;
@@ -166,10 +189,11 @@ export class RelayedRequests {
       return `agents may have ${slots.max} ${isBlockingQuery(request) ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
     }
     connections.multiplexes(socket, request.standing);
-    connections.agents.begin(socket);
+    const relays = connections.relaysOf(socket, isOfAgent(request));
+    relays.begin(socket);
     raw.once("close", () => {
       slots.giveBack(call);
-      connections.agents.end(socket);
+      relays.end(socket);
     });
     return undefined;
   }
@@ -183,6 +207,10 @@ function preempt(reply: RelayReply): void {
   setTimeout(() => reply.raw.destroy(), REFUSAL_LINGER_MS).unref();
 }
 
-function isBlockingQuery({ method, query }: RouteRequest): boolean {
-  return method === "GET" && "index" in (query as object);
+function isOfAgent({ routeOptions }: RouteRequest): boolean {
+  return routeOptions.config.access === OF_AGENT;
+}
+
+function isBlockingQuery({ method, query, routeOptions }: RouteRequest): boolean {
+  return routeOptions.url === FLEET_FEED.path || (method === "GET" && "index" in (query as object));
 }

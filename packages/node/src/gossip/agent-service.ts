@@ -15,7 +15,7 @@ import type { Leases } from "../api/lease-service.ts";
  */
 export const AGENT_NOTICE: string =
   "this node was started without --id, so it is an agent: it stores nothing, and forwards requests for keys " +
-  "to the cluster that gossip shows. To make it a member, start it with --id N, a number that is " +
+  "to the cluster of its seeds. To make it a member, start it with --id N, a number that is " +
   "unique in the cluster: it then joins that cluster, or creates one with --bootstrap, " +
   "--join HOST:PORT,… or POST /init";
 

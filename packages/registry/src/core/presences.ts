@@ -9,15 +9,20 @@ import {
   type RemoveNode,
 } from "@caucus/kv/registry";
 import type { Catalog } from "./catalog.ts";
+import { gossips } from "./presence/fleet-agents.ts";
 
 export const RENEW_EVERY_MS = 1_000;
 /** V4: a node is down after this silence if gossip has lost it too, and otherwise after the longer one. */
 const LAPSE_MS = 3_000;
 const SILENCE_MS_MAX = 15_000;
+/** V22: an agent that doesn't gossip renews less often, and has no second witness. */
+export const FLEET_RENEW_EVERY_MS = 5_000;
+const FLEET_SILENCE_MS_MAX = 20_000;
 /** V5: for this long, a node that has announced its stop counts as up, unless it names another time. */
 export const GRACE_MS = 30_000;
 /** V6: nodes that fall silent together lapse up to one renewal apart, so the brake counts them earlier. */
 const MISSED_MS: number = LAPSE_MS - 1.25 * RENEW_EVERY_MS;
+const FLEET_MISSED_MS: number = 2 * FLEET_RENEW_EVERY_MS;
 const BRAKE_NODES_MIN = 3;
 const BRAKE_MS: number = 5 * 60_000;
 const REMOVE_AFTER_MS: number = 72 * 3_600_000;
@@ -95,7 +100,9 @@ export class Presences {
 
   #brake(nowMs: number): void {
     const up = [...this.#known.values()].filter(({ node }) => node.state === "up");
-    const silent = up.filter(({ heardMs }) => nowMs - heardMs >= MISSED_MS).length;
+    const silent = up.filter(
+      ({ heardMs, node }) => nowMs - heardMs >= (gossips(node) ? MISSED_MS : FLEET_MISSED_MS),
+    ).length;
     const isMass = silent >= BRAKE_NODES_MIN && 2 * silent > up.length;
     // The others are probably on their way back too.
     if (this.#isBraking && !isMass) for (const presence of up) presence.heardMs = nowMs;
@@ -106,10 +113,11 @@ export class Presences {
   #aboutUp({ heardMs, node }: Presence, { dateMs, isLost, nowMs }: Look): MarkNode | undefined {
     if (this.#isBraking) return undefined;
     const silenceMs = nowMs - heardMs;
+    const hasLapsed = gossips(node)
+      ? silenceMs >= SILENCE_MS_MAX || (silenceMs >= LAPSE_MS && isLost(node.gossipName))
+      : silenceMs >= FLEET_SILENCE_MS_MAX;
     const isDown =
-      node.state === "restarting"
-        ? silenceMs >= (node.downAtMs || GRACE_MS)
-        : silenceMs >= SILENCE_MS_MAX || (silenceMs >= LAPSE_MS && isLost(node.gossipName));
+      node.state === "restarting" ? silenceMs >= (node.downAtMs || GRACE_MS) : hasLapsed;
     return isDown ? mark(node, "down", dateMs, 0) : undefined;
   }
 }

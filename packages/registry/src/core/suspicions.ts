@@ -4,6 +4,7 @@
  */
 import { crc32, encodeUtf8 } from "@caucus/base";
 import type { Catalog } from "./catalog.ts";
+import { gossips } from "./presence/fleet-agents.ts";
 import { GRACE_MS } from "./presences.ts";
 import type { ServiceEntry } from "./service-view.ts";
 
@@ -66,7 +67,7 @@ export class Suspicions {
   }
 
   #suspects({ instance, node }: ServiceEntry): boolean {
-    if (node.state === "external") return false;
+    if (node.state === "external" || !gossips(node)) return false;
     const failing = this.#failing.get(node.gossipName);
     return (
       this.#lost.has(node.gossipName) ||

@@ -10,15 +10,17 @@ import {
   type RegistryNode,
 } from "@caucus/kv/registry";
 import { isDeclaredCheck } from "../core/definitions.ts";
-import { mark, RENEW_EVERY_MS } from "../core/presences.ts";
+import { factsTextOf, gossips } from "../core/presence/fleet-agents.ts";
+import { FLEET_RENEW_EVERY_MS, mark, RENEW_EVERY_MS } from "../core/presences.ts";
 import type { Follower } from "./follower.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Timers } from "./ports.ts";
 import { isRegistered, registering } from "./registry-writes.ts";
 
-/** A node is cut off when it has not been level with its leader for this long. */
-export const CONTACT_MS_MAX = 2_500;
-const RETRY_MS = 200;
+/** A node is cut off when it has not been level with its leader for so many renewals. */
+const CONTACT_RENEWALS = 2.5;
+/** A failed call is repeated within this share of the time between two renewals. */
+const RETRY_SHARE = 0.4;
 /** A refusal lasts until somebody changes something. */
 const REFUSED_RETRY_MS = 5_000;
 const LASTING: ReadonlySet<string> = new Set([
@@ -28,6 +30,7 @@ const TOO_MANY_CHECKS = "the registry can't take all the checks that this node's
 
 export interface OwnNodeParts {
   readonly definition: NodeDefinition;
+  readonly currentMeta?: () => NodeDefinition["meta"];
   readonly isMember: boolean;
   /** The same array for as long as nothing changes. */
   readonly declared: () => readonly Registration[];
@@ -41,6 +44,7 @@ export interface OwnNodeParts {
 
 export class OwnNode {
   readonly #parts: OwnNodeParts;
+  readonly #renewEveryMs: number;
   /**
    * Identifies the cluster whose registry last listed this process under its node name. A restored
    * cluster counts as another one.
@@ -56,6 +60,7 @@ export class OwnNode {
 
   constructor(parts: OwnNodeParts) {
     this.#parts = parts;
+    this.#renewEveryMs = gossips(parts.definition) ? RENEW_EVERY_MS : FLEET_RENEW_EVERY_MS;
   }
 
   /** Undefined unless this process speaks for the node. */
@@ -70,8 +75,13 @@ export class OwnNode {
     return this.#contactMs === undefined ? undefined : this.#parts.timers.nowMs() - this.#contactMs;
   }
 
+  /** Until it counts as cut off. */
+  get contactLeftMs(): number {
+    return CONTACT_RENEWALS * this.#renewEveryMs - (this.sinceContactMs ?? Infinity);
+  }
+
   get isCutOff(): boolean {
-    return (this.sinceContactMs ?? CONTACT_MS_MAX) >= CONTACT_MS_MAX;
+    return this.contactLeftMs <= 0;
   }
 
   get warning(): string | undefined {
@@ -134,13 +144,15 @@ export class OwnNode {
         ? await link.renew(this.record?.name).catch(() => undefined)
         : undefined;
       if (index === undefined) {
-        await (follower.catalog.isLoaded ? pauses.backOff(2 * RETRY_MS) : follower.reach(1));
+        await (follower.catalog.isLoaded
+          ? pauses.backOff(RETRY_SHARE * this.#renewEveryMs)
+          : follower.reach(1));
         continue;
       }
       void follower.reach(index).then((isLevel) => {
         if (isLevel) this.#contactMs = Math.max(beganMs, this.#contactMs ?? beganMs);
       });
-      await pauses.wait(Math.max(0, beganMs + RENEW_EVERY_MS - timers.nowMs()));
+      await pauses.wait(Math.max(0, beganMs + this.#renewEveryMs - timers.nowMs()));
     }
   }
 
@@ -158,17 +170,21 @@ export class OwnNode {
       if (warning !== undefined && warning !== logged) logger.warn(warning);
       logged = warning;
       if (error === undefined) await pauses.wait(RENEW_EVERY_MS, woken);
-      else await pauses.backOff(isLasting ? REFUSED_RETRY_MS : 2 * RETRY_MS);
+      else await pauses.backOff(isLasting ? REFUSED_RETRY_MS : RETRY_SHARE * this.#renewEveryMs);
     }
   }
 
   /** Makes the registry have this node and what its settings declare. */
   async mend(): Promise<undefined> {
-    const { definition, follower } = this.#parts;
+    const { currentMeta, definition: first, follower } = this.#parts;
+    const definition = { ...first, meta: currentMeta?.() ?? first.meta };
     if (!follower.catalog.isLoaded || this.#hasLeft || this.rivalry !== undefined) return;
-    if (this.record === undefined) {
-      // Another process that had the name meanwhile has removed what only this one declares.
-      this.#done = undefined;
+    // Another process that had the name meanwhile has removed what only this one declares.
+    if (this.record === undefined) this.#done = undefined;
+    if (
+      this.record === undefined ||
+      factsTextOf(this.record.meta) !== factsTextOf(definition.meta)
+    ) {
       const ifVersion = follower.catalog.node(definition.name)?.version ?? 0;
       await this.#write({ kind: "claim-node", definition, ifVersion });
     }

@@ -6,7 +6,7 @@ import type { ServiceEntry, ServiceView } from "../core/service-view.ts";
 import { type Rumour, Suspicions } from "../core/suspicions.ts";
 import { Follower } from "./follower.ts";
 import { OwnChecks } from "./own-checks.ts";
-import { CONTACT_MS_MAX, OwnNode } from "./own-node.ts";
+import { OwnNode } from "./own-node.ts";
 import { Pauses } from "./pauses.ts";
 import type { ClusterLink, Probe, RegistryUser, Timers, Witness } from "./ports.ts";
 import { type Leadership, PresenceKeeper } from "./presence-keeper.ts";
@@ -22,6 +22,8 @@ const LEAVE_MS_MAX = 3_000;
 
 export interface RegistryParts {
   readonly definition: Omit<NodeDefinition, "owner">;
+  /** @internal The meta of an agent without gossip changes with its secrets. Default: that of `definition`. */
+  readonly currentMeta?: () => NodeDefinition["meta"];
   /** The instances that the node's settings name: the same array for as long as nothing changes. */
   readonly declared: () => readonly Registration[];
   /** The same for the checks of the node. They change only together with `declared`. Default none. */
@@ -93,6 +95,11 @@ export class Registry {
     if (catalog.isLoaded) return catalog;
     const message = `this node has no copy of the registry yet: ${obstacle}`;
     throw new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
+  }
+
+  /** @internal Of this node, with its capitals. */
+  get givenName(): string {
+    return this.#parts.definition.gossipName;
   }
 
   get isLoaded(): boolean {
@@ -236,8 +243,7 @@ export class Registry {
   }
 
   #untilNextLook(): Promise<void> {
-    const contactLeftMs = CONTACT_MS_MAX - (this.sinceContactMs ?? CONTACT_MS_MAX);
-    const mayRest = contactLeftMs > REST_MS && this.#keeper?.isLeading !== true;
+    const mayRest = this.#own.contactLeftMs > REST_MS && this.#keeper?.isLeading !== true;
     return this.#pauses.wait(mayRest ? REST_MS : LOOK_EVERY_MS);
   }
 

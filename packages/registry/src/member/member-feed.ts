@@ -11,8 +11,11 @@ import type { RunningNode } from "@caucus/node";
 
 /** Any entry may have changed the rights, and a snapshot everything. One look serves all of this time. */
 const LOOK_AFTER_MS = 250;
-const WAITING_MAX = 10_000;
+const WAITING_MAX = 20_000;
 const SHARED_PAGES_MAX = 16;
+
+/** Calls `closed` when the reader has gone. */
+export type OnClose = (closed: () => void) => void;
 
 export type FeedingNode = Pick<RunningNode, "access" | "registry" | "service" | "slices">;
 
@@ -28,7 +31,7 @@ export class MemberFeed {
 
   constructor(node: FeedingNode) {
     this.#node = node;
-    node.registry.onWritten(() => this.#wake());
+    node.registry.onWritten(() => this.#wakeIfChanged());
     node.registry.onApplied?.(() => this.#lookSoon());
     this.#lookSoon();
   }
@@ -54,6 +57,19 @@ export class MemberFeed {
 
   /** Waits up to `waitMs` for something new in the registry, or in the rights after `rightsVersion`. */
   async read(cursor: FeedCursor, waitMs: number, rightsVersion?: number): Promise<FeedPage> {
+    await this.untilNews(cursor, waitMs, rightsVersion);
+    const page = await this.inTurn(() => this.#page(cursor));
+    if (page === undefined) throw behindTheCopy();
+    return page;
+  }
+
+  /** @internal The wait of `read`. */
+  async untilNews(
+    cursor: FeedCursor,
+    waitMs: number,
+    rightsVersion?: number,
+    onClose?: OnClose,
+  ): Promise<void> {
     this.cluster();
     // V13: a state that is still being filled must not look like a registry with few services.
     if (!this.#isTrusted) await this.#node.service.history({ consistency: "local" });
@@ -62,10 +78,7 @@ export class MemberFeed {
       cursor.from === undefined &&
       cursor.index >= this.index() &&
       (rightsVersion ?? this.rightsVersion) >= this.rightsVersion;
-    if (isQuiet) await this.#wait(waitMs);
-    const page = await this.inTurn(() => this.#page(cursor));
-    if (page === undefined) throw unavailable("this member is behind the copy that asks");
-    return page;
+    if (isQuiet) await this.#wait(waitMs, onClose);
   }
 
   index(): number {
@@ -107,7 +120,7 @@ export class MemberFeed {
     return this.#shared.set(cursor.index, read()).get(cursor.index);
   }
 
-  #wait(waitMs: number): Promise<void> {
+  #wait(waitMs: number, onClose?: OnClose): Promise<void> {
     if (this.#waiting.size >= WAITING_MAX) {
       throw CaucusError.overloaded(`${WAITING_MAX} nodes wait for news of the registry`);
     }
@@ -119,6 +132,7 @@ export class MemberFeed {
       };
       const timer = setTimeout(end, waitMs);
       this.#waiting.add(end);
+      onClose?.(end);
     });
   }
 
@@ -129,6 +143,10 @@ export class MemberFeed {
   #look(): void {
     this.#timer = undefined;
     if (this.#node.registry.onApplied === undefined) this.#lookSoon();
+    this.#wakeIfChanged();
+  }
+
+  #wakeIfChanged(): void {
     const before = this.#mark;
     try {
       this.#mark = `${this.index()} ${this.rightsVersion}`;
@@ -145,6 +163,10 @@ export class MemberFeed {
   }
 }
 
-function unavailable(message: string): CaucusError {
+export function behindTheCopy(): CaucusError {
+  return unavailable("this member is behind the copy that asks");
+}
+
+export function unavailable(message: string): CaucusError {
   return new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
 }

@@ -17,6 +17,7 @@ import { rightsOf } from "@caucus/node/internal";
 import { type Grants, type NameRange, type ServiceVerb, sightOf } from "../core/grants.ts";
 import type { ClusterLink, RegistryUser } from "../driver/ports.ts";
 import type { Leadership } from "../driver/presence-keeper.ts";
+import { FleetFeed } from "./fleet-feed.ts";
 import { type FeedingNode, MemberFeed } from "./member-feed.ts";
 import { RenewalBatches } from "./renewal-batches.ts";
 
@@ -39,6 +40,8 @@ const KINDS: Readonly<Record<RegistryCommand["kind"], true>> = {
 
 export class RegistrySource {
   readonly feed: MemberFeed;
+  /** @internal */
+  readonly fleetFeed: FleetFeed;
   readonly link: ClusterLink;
   readonly leadership: Leadership;
   readonly #node: FeedingNode;
@@ -51,6 +54,7 @@ export class RegistrySource {
     const renewals = new RenewalBatches((nodes) => registry.renewOnLeader(nodes));
     this.#node = node;
     this.feed = feed;
+    this.fleetFeed = new FleetFeed(node, feed);
     this.link = {
       async read({ cluster: before, cursor }) {
         const cluster = feed.cluster();

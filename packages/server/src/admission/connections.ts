@@ -30,6 +30,9 @@ const HEALTH_MAX = 32;
 const STRANGERS_MAX = 1_024;
 const STRANGERS_MIN = 8;
 
+/** One member must be able to take all agents of a registry. */
+const FLEET_MAX = 16_384;
+
 /** Warns when clients use at least this share of their places. */
 const NEARLY_FULL = 0.9;
 
@@ -37,6 +40,8 @@ export interface ConnectionLimits {
   readonly clients: number;
   /** Places for newcomers, in addition to those that clients leave free; at most 1,024. */
   readonly newcomers: number;
+  /** @internal The open files that are left for agents without gossip. Default: enough. */
+  readonly fleet?: number;
   /** The limit to raise for more clients, as named in messages. */
   readonly limit: string;
 }
@@ -46,6 +51,8 @@ export class Connections {
   readonly strangers: ConnectionRoom<{ destroy(): unknown }>;
   /** The relays of agents. They have places of their own, half as many as clients have. */
   readonly agents: ConnectionRoom<Socket>;
+  /** Relays move here with the first call that needs an agent's right, so strangers get none of these. */
+  readonly #fleet: ConnectionRoom<Socket>;
   readonly #agentShares: ClientShares;
   readonly #newcomers: ConnectionRoom<Socket>;
   readonly #clients: ConnectionRoom<Socket>;
@@ -61,6 +68,7 @@ export class Connections {
     this.#clients = new ConnectionRoom({ max: clientsMax, quietMs: QUIET_MS, nowMs });
     this.strangers = new ConnectionRoom({ max: strangersMax(clientsMax), quietMs: 0, nowMs });
     this.agents = new ConnectionRoom({ max: Math.ceil(clientsMax / 2), quietMs: QUIET_MS, nowMs });
+    this.#fleet = new ConnectionRoom({ max: FLEET_MAX, quietMs: QUIET_MS, nowMs });
     this.#agentShares = new ClientShares(this.agents);
     this.#shares = new ClientShares(this.#clients);
     this.#watching = new ConnectionRoom({ max: WATCHING_MAX, quietMs: 0, nowMs });
@@ -101,6 +109,7 @@ export class Connections {
       watching: this.#watching.counts(),
       health: this.#health.counts(),
       agents: this.agents.counts(),
+      fleet: this.#fleet.counts(),
     };
   }
 
@@ -108,6 +117,7 @@ export class Connections {
     this.#limits = { ...limits, newcomers: Math.min(limits.newcomers, NEWCOMERS_MAX) };
     this.#clients.setMax(limits.clients);
     this.agents.setMax(Math.ceil(limits.clients / 2));
+    this.#fleet.setMax(Math.min(limits.fleet ?? FLEET_MAX, FLEET_MAX));
     this.strangers.setMax(strangersMax(limits.clients));
     this.#makeRoomForNewcomers();
   }
@@ -174,6 +184,15 @@ export class Connections {
     return true;
   }
 
+  /** @internal Where a relay counts. `isOfFleet`: it carries a call of an agent that doesn't gossip. */
+  relaysOf(socket: Socket, isOfFleet: boolean): ConnectionRoom<Socket> {
+    if (isOfFleet && this.agents.has(socket) && this.#fleet.enter(socket)) {
+      this.#agentShares.leave(socket);
+      socket.once("close", () => this.#fleet.leave(socket));
+    }
+    return this.#fleet.has(socket) ? this.#fleet : this.agents;
+  }
+
   /** Whether the connection has one of the extra places, which no other request may keep busy. */
   isExtra(socket: Socket): boolean {
     return this.#watching.has(socket);
@@ -186,7 +205,14 @@ export class Connections {
 
   /** Whether no request is open and most likely none is on its way. */
   isQuiet(socket: Socket): boolean {
-    const rooms = [this.#newcomers, this.#clients, this.#watching, this.#health, this.agents];
+    const rooms = [
+      this.#newcomers,
+      this.#clients,
+      this.#watching,
+      this.#health,
+      this.agents,
+      this.#fleet,
+    ];
     return rooms.every((room) => room.silentMs(socket) >= QUIET_MS);
   }
 
@@ -197,6 +223,7 @@ export class Connections {
       ...this.#watching,
       ...this.#health,
       ...this.agents,
+      ...this.#fleet,
     ];
   }
 
@@ -228,4 +255,6 @@ export type ConnectionCounts = {
   readonly health: RoomCounts;
   /** The relays of agents. */
   readonly agents?: RoomCounts;
+  /** Those of agents that don't gossip. */
+  readonly fleet?: RoomCounts;
 };

@@ -12,7 +12,7 @@ export type RouteAccess = "public" | Access;
 /** A request as its handler gets it. */
 export type HandledRequest = RouteRequest & { readonly room: AnswerRoom };
 
-/** What a member needs to serve a route for an agent. Its `access` must be `credential`. */
+/** What a member needs to serve a route for an agent. Its `access` must be `credential` or `registry:node`. */
 export interface RelayedRoute {
   /** The headers that the route reads. */
   readonly headers: readonly string[];
@@ -33,6 +33,8 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** A copy of the route's `access`, for hooks. */
     access?: RouteAccess;
+    /** Whether agents without gossip call the route on their relays, in their own name. */
+    isAskedByAgents?: boolean;
     /** Whether the route concerns only the node that is asked, so that another can't answer it. */
     isAboutNode?: boolean;
     /** Whether every node answers the route from its copy of the registry. */

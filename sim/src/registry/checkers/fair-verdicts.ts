@@ -1,5 +1,6 @@
-/** V3 to V6: the leader marks a node down only after its full time, and not amid a mass silence. */
+/** V3 to V6, V22: the leader marks a node down only after its full time, and not amid a mass silence. */
 import type { RegistryNode } from "@caucus/kv/registry";
+import { factsOf } from "@caucus/registry/internal";
 import type { Report } from "../../kernel/violation.ts";
 
 /** Times are those of the leader's process, without its stalls. */
@@ -30,14 +31,16 @@ export class FairVerdicts {
 
   markedDown(name: string, isLostInGossip: boolean, nowMs: number): void {
     const { heardMs = nowMs, node } = this.#nodes.get(name) ?? {};
-    const neededMs = node?.state === "restarting" ? 30_000 : isLostInGossip ? 3_000 : 15_000;
+    const neededMs = node?.state === "restarting" ? 30_000 : lapseMsOf(node, isLostInGossip);
     if (nowMs - heardMs < neededMs - 1) {
       this.#report(
         `${name} is marked down after ${Math.round(nowMs - heardMs)} ms, not ${neededMs}`,
       );
     }
     const up = [...this.#nodes.values()].filter((each) => each.node.state === "up");
-    const silences = up.map((each) => nowMs - each.heardMs).filter((ms) => ms >= 3_000);
+    const silences = up
+      .filter((each) => nowMs - each.heardMs >= lapseMsOf(each.node, true))
+      .map((each) => nowMs - each.heardMs);
     const isMass = silences.length >= 3 && 2 * silences.length > up.length;
     if (isMass && node?.state === "up" && Math.max(...silences) < 300_000) {
       this.#report(
@@ -45,4 +48,9 @@ export class FairVerdicts {
       );
     }
   }
+}
+
+function lapseMsOf(node: RegistryNode | undefined, isLostInGossip: boolean): number {
+  if (node?.meta !== undefined && factsOf(node) !== undefined) return 20_000;
+  return isLostInGossip ? 3_000 : 15_000;
 }

@@ -8,7 +8,7 @@ export const MEMBERS_COMMAND: CliCommand = defineCommand<ClientFlags>({
   name: "members",
   summary: "lists all known nodes with their role, service and state",
   about: [
-    "Lists the members of the Raft cluster and all nodes known by gossip, as one node sees them. STATE comes from gossip. caucus status shows how far each member's log has come.",
+    "Lists the members of the Raft cluster and all agents, as one node sees them. STATE comes from gossip, or for an agent with --no-gossip from the registry. caucus status shows how far each member's log has come.",
   ],
   schema: CLIENT_SCHEMA,
   async run(flags, context) {

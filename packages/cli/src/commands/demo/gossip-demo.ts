@@ -186,6 +186,8 @@ function firstAddress(text: string, option: string): { host: string; port: numbe
 }
 
 function refuseOthers(flags: NodeFlags): void {
+  if (flags.noGossip)
+    throw new CaucusError("invalid_argument", "--no-gossip can't be used with --demo");
   const given = REFUSED.find((field) => flags[field] !== undefined) as string | undefined;
   const lists = (["join", "seed"] as const).find((field) => (flags[field] ?? []).length > 0);
   const isOther = (flags.service ?? "api_gateway") !== "api_gateway" || flags.shard !== 0;

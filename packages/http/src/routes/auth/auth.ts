@@ -71,7 +71,8 @@ function registerQuestions(app: TypedApp): void {
       readable: permissions.ranges.read.map(rangeBody),
     };
   });
-  app.post("/api/auth/can", { access, schema: canSchema }, async ({ body, caller }) => {
+  const can = { access, config: { isAskedByAgents: true }, schema: canSchema } as const;
+  app.post("/api/auth/can", can, async ({ body, caller }) => {
     const demands = [demandOf(body)];
     const rights = rightsOf(caller);
     if (rights.hasAtOnce(demands)) return { allowed: true, reason: null };

@@ -1,32 +1,25 @@
 import { type KnownMemberBody, membersSchema } from "@caucus/api";
-import type {
-  AgentStatus,
-  GossipedNode,
-  GossipService,
-  Member,
-  NodeStatus,
-  PeerStatus,
-} from "@caucus/node";
+import type { AgentStatus, GossipedNode, Member, NodeStatus, PeerStatus } from "@caucus/node";
 import { nodeNameOf } from "@caucus/registry/internal";
+import { type KnownNode, knownNodes } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 /**
- * Lists every known node: members of the Raft cluster and nodes that gossip. Most nodes are both.
+ * Lists every known node: members of the Raft cluster, nodes that gossip, and agents that don't.
  */
 export function registerMemberRoutes(app: TypedApp, { config, node }: RouteContext): void {
   app.get("/members", { access: "gossip:read", schema: membersSchema }, async () => ({
     success: true,
-    members: membersById(node.status(), config.gossip),
+    members: membersById(node.status(), knownNodes(config)),
   }));
 }
 
 function membersById(
   status: NodeStatus | AgentStatus,
-  gossip: GossipService | undefined,
+  gossiping: readonly KnownNode[],
 ): Readonly<Record<string, KnownMemberBody>> {
   const members = new Map<string, KnownMemberBody>();
-  const gossiping = gossip?.members() ?? [];
   const told = new Set<GossipedNode>();
   const { leader, peers = [] } = status.state === "gossip-only" ? {} : status;
   for (const peer of peers) {
@@ -55,9 +48,10 @@ function memberBody(
   id: string,
   leader: Member | undefined,
   peer: PeerStatus | undefined,
-  node: GossipedNode | undefined,
+  node: KnownNode | undefined,
 ): KnownMemberBody {
   const service = node?.service;
+  const inGossip = node?.registryName === undefined ? node?.id : undefined;
   return {
     id,
     node_id: peer?.member.label ?? node?.label ?? id,
@@ -71,9 +65,11 @@ function memberBody(
     service: service?.type ?? null,
     host: service?.host ?? null,
     shard: service?.shard ?? null,
-    gossip_node_id: node?.id.node_id ?? null,
-    gossip_addr: node?.id.gossip_advertise_addr ?? null,
-    registry_name: node ? nodeNameOf(node.id.node_id, node.id.gossip_advertise_addr) : null,
+    gossip_node_id: inGossip?.node_id ?? null,
+    gossip_addr: inGossip?.gossip_advertise_addr ?? null,
+    registry_name: inGossip
+      ? nodeNameOf(inGossip.node_id, inGossip.gossip_advertise_addr)
+      : (node?.registryName ?? null),
     version: node?.version ?? null,
     security_mode: node?.securityMode ?? null,
     secret_ids: node?.secretIds ?? null,

@@ -6,10 +6,10 @@ import {
   registryIndexSchema,
   registryPresenceSchema,
 } from "@caucus/api";
-import { DecodeError } from "@caucus/base";
 import { toHave } from "@caucus/node";
-import { FEED_CURSOR, FEED_PAGE, FEED_START } from "@caucus/registry";
+import { FEED_PAGE } from "@caucus/registry";
 import { invalid, sourceOf } from "@caucus/server/internal/http";
+import { cursorIn } from "../../relay/agent-calls.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { waitOf } from "../keys/long-poll.ts";
@@ -17,7 +17,8 @@ import { judgeRemoteChecks } from "./remote-checks.ts";
 
 const COMMAND_BYTES_MAX: number = 512 * 1_024;
 const access = "registry:node";
-const FOR_CLIENTS = { isForClients: true } as const;
+const RELAYED = { isAskedByAgents: true } as const;
+const FOR_CLIENTS = { ...RELAYED, isForClients: true } as const;
 
 export function registerAgentRoutes(app: TypedApp, context: RouteContext): void {
   const { config } = context;
@@ -37,12 +38,16 @@ export function registerAgentRoutes(app: TypedApp, context: RouteContext): void 
       return { cluster: feed.cluster(), page, rights_version: feed.rightsVersion };
     },
   );
-  app.get("/api/registry/index", { access, schema: registryIndexSchema }, async () => ({
-    index: await sourceOf(config).feed.latestIndex(),
-  }));
+  app.get(
+    "/api/registry/index",
+    { access, config: RELAYED, schema: registryIndexSchema },
+    async () => ({
+      index: await sourceOf(config).feed.latestIndex(),
+    }),
+  );
   app.post(
     "/api/registry/presence",
-    { access, schema: registryPresenceSchema },
+    { access, config: RELAYED, schema: registryPresenceSchema },
     async ({ body, caller }) => {
       const { feed, link } = sourceOf(config);
       feed.cluster();
@@ -80,12 +85,4 @@ export function registerAgentRoutes(app: TypedApp, context: RouteContext): void 
       return { user, register, discover, acl, expires_in_ms: expiresInMs, rights_version };
     },
   );
-}
-
-function cursorIn(text: string | undefined): typeof FEED_START {
-  try {
-    return text === undefined ? FEED_START : FEED_CURSOR.decode(Buffer.from(text, "base64url"));
-  } catch (thrown) {
-    throw thrown instanceof DecodeError ? invalid("cursor must be that of a page") : thrown;
-  }
 }

@@ -1,4 +1,4 @@
-import type { ServerResponse } from "node:http";
+import type { IncomingHttpHeaders, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import {
   type CallStream,
@@ -10,12 +10,20 @@ import {
   type StreamListener,
   statusIn,
 } from "@caucus/grpc/internal";
-import {
-  decodeRelayedAnswer,
-  RELAY_MESSAGE_BYTES_MAX,
-  RELAY_METHOD,
-} from "../members/relay-messages.ts";
-import type { SendOutcome } from "./send-to-member.ts";
+import { decodeRelayedAnswer, RELAY_MESSAGE_BYTES_MAX, RELAY_METHOD } from "./relay-messages.ts";
+
+/** An answer without the headers of its connection. */
+export interface MemberAnswer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer | Readable;
+}
+
+export type CallOutcome =
+  /** The answer has begun. */
+  | { readonly kind: "answered"; readonly answer: MemberAnswer }
+  /** The connection broke before the answer. The member may have executed the request. */
+  | { readonly kind: "lost"; readonly why: string };
 
 /** The connection has chosen the member and its protection, so all calls have the same head. */
 const HEAD: Uint8Array = requestHead({ authority: "member", usesTls: false }, RELAY_METHOD);
@@ -27,9 +35,9 @@ const HEAD: Uint8Array = requestHead({ authority: "member", usesTls: false }, RE
 export function relayCall(
   connection: GrpcConnection,
   message: Uint8Array,
-  response: ServerResponse,
+  response: ServerResponse | undefined,
   began?: (abandon: () => void) => void,
-): Promise<SendOutcome | undefined> {
+): Promise<CallOutcome | undefined> {
   return new Promise((resolve) => {
     const stream = message.length <= RELAY_MESSAGE_BYTES_MAX ? connection.open(HEAD) : undefined;
     if (stream === undefined) return resolve(undefined);
@@ -44,8 +52,8 @@ export function relayCall(
 class AnswerReader implements StreamListener {
   readonly #connection: GrpcConnection;
   readonly #stream: CallStream;
-  readonly #response: ServerResponse;
-  readonly #settle: (outcome: SendOutcome | undefined) => void;
+  readonly #response: ServerResponse | undefined;
+  readonly #settle: (outcome: CallOutcome | undefined) => void;
   #hasBegun = false;
   /** The body of a long answer, until its end. */
   #rest: Readable | undefined;
@@ -53,12 +61,12 @@ class AnswerReader implements StreamListener {
   constructor(
     connection: GrpcConnection,
     stream: CallStream,
-    response: ServerResponse,
-    settle: (outcome: SendOutcome | undefined) => void,
+    response: ServerResponse | undefined,
+    settle: (outcome: CallOutcome | undefined) => void,
   ) {
     this.#connection = connection;
     this.#stream = stream;
-    this.#response = response.on("close", this.abandon);
+    this.#response = response?.on("close", this.abandon);
     this.#settle = settle;
   }
 
@@ -82,7 +90,7 @@ class AnswerReader implements StreamListener {
   }
 
   closed(code: number | undefined): void {
-    this.#response.off("close", this.abandon);
+    this.#response?.off("close", this.abandon);
     const why = this.#connection.failure ?? "the call has ended early";
     this.#rest?.destroy(new Error(why));
     if (!this.#hasBegun)

@@ -1,0 +1,83 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { STATE_LEVEL } from "@caucus/kv";
+import type { FeedCursor } from "@caucus/kv/registry";
+import {
+  behindTheCopy,
+  type FeedingNode,
+  type MemberFeed,
+  type OnClose,
+  unavailable,
+} from "./member-feed.ts";
+import { packRows } from "./packed-pages.ts";
+import { SharedFeed, type SharedPage } from "./shared-feed.ts";
+
+/** After news, further news gathers for so long for each agent that waits, up to the maximum. */
+const GATHER_MS_PER_AGENT = 0.5;
+const GATHER_MS_MAX = 1_000;
+/** Sending a page, and taking the agent's next call, cost about as much as an answer of this size. */
+const CALL_BYTES: number = 16 * 1_024;
+/** All agents together take their turns like one client. */
+const FLEET = { client: "fleet", connection: {} } as const;
+
+export interface FleetRead {
+  readonly cursor: FeedCursor;
+  readonly rightsVersion: number;
+  readonly waitMs: number;
+  readonly onClose: OnClose;
+}
+
+/** The feed of agents that don't gossip. They share its pages, and get news in rounds. */
+export class FleetFeed {
+  readonly #node: FeedingNode;
+  readonly #feed: MemberFeed;
+  #shared = new SharedFeed(packRows);
+  #cluster = "";
+  #openReads = 0;
+  /** What the last round has told. */
+  #told = { index: 0, rightsVersion: 0 };
+  #gathering: Promise<void> | undefined;
+
+  constructor(node: FeedingNode, feed: MemberFeed) {
+    this.#node = node;
+    this.#feed = feed;
+  }
+
+  /** @throws CaucusError `unavailable` or `overloaded` */
+  async read({ cursor, onClose, rightsVersion, waitMs }: FleetRead): Promise<SharedPage> {
+    const { access, slices } = this.#node;
+    this.#feed.cluster();
+    // An older leader would mark such an agent down between two of its renewals.
+    if (access.level < STATE_LEVEL.fleets)
+      throw unavailable(
+        `the cluster is at state level ${access.level}, and agents without gossip need ${STATE_LEVEL.fleets}; see caucus upgrade`,
+      );
+    this.#openReads++;
+    try {
+      await this.#feed.untilNews(cursor, waitMs, rightsVersion, onClose);
+      const isLevel = cursor.from === undefined && cursor.index >= this.#told.index;
+      if (isLevel) await this.#gathering;
+      return await slices.callFor(FLEET, "long", () => this.#page(cursor));
+    } finally {
+      this.#openReads--;
+    }
+  }
+
+  #page(cursor: FeedCursor): SharedPage {
+    const { access, slices } = this.#node;
+    const cluster = this.#feed.cluster();
+    if (cluster !== this.#cluster) this.#shared = new SharedFeed(packRows);
+    this.#cluster = cluster;
+    const page = this.#shared.read(access.view().state, cursor);
+    if (page === undefined) throw behindTheCopy();
+    slices.owe(page.chunks.reduce((sum, { length }) => sum + length, CALL_BYTES));
+    if (page.head !== undefined) this.#noteRound(page.head.index, this.#feed.rightsVersion);
+    return page;
+  }
+
+  #noteRound(index: number, rightsVersion: number): void {
+    if (index <= this.#told.index && rightsVersion === this.#told.rightsVersion) return;
+    this.#told = { index, rightsVersion };
+    const gatherMs = Math.min(GATHER_MS_PER_AGENT * this.#openReads, GATHER_MS_MAX);
+    this.#gathering = sleep(gatherMs, undefined, { ref: false });
+  }
+}

@@ -1,0 +1,38 @@
+/** The bytes of the feed of an agent that doesn't gossip (docs/wire/relay.md). */
+import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { ByteReader, ByteWriter } from "@caucus/base";
+import { FEED_PAGE, FEED_START, type FeedPage } from "@caucus/kv/registry";
+import type { SharedPage } from "./shared-feed.ts";
+
+/** A chunk ends within 50 rows after 256 KiB. */
+const UNPACKED_BYTES_MAX: number = 8 * 1_024 * 1_024;
+
+export function packRows(rows: FeedPage["rows"]): Uint8Array {
+  const page = FEED_PAGE.encode({ isFirst: false, rows, next: FEED_START, head: undefined });
+  // A copy, because a short result of zlib keeps a buffer of 16 KiB.
+  return new Uint8Array(deflateRawSync(page));
+}
+
+export function unpacked({ chunks, head, isFirst, next }: SharedPage): FeedPage {
+  return { isFirst, rows: chunks.flatMap(unpackRows), next, head };
+}
+
+function unpackRows(chunk: Uint8Array): FeedPage["rows"] {
+  return FEED_PAGE.decode(inflateRawSync(chunk, { maxOutputLength: UNPACKED_BYTES_MAX })).rows;
+}
+
+export function encodeSharedPage({ chunks, head, isFirst, next }: SharedPage): Uint8Array {
+  const writer = new ByteWriter();
+  writer.bytes(FEED_PAGE.encode({ isFirst, rows: [], next, head }));
+  for (const chunk of chunks) writer.bytes(chunk);
+  return writer.finish();
+}
+
+/** @throws DecodeError */
+export function decodeSharedPage(bytes: Uint8Array): SharedPage {
+  const reader = new ByteReader(bytes);
+  const { head, isFirst, next } = FEED_PAGE.decode(reader.raw(reader.varint()));
+  const chunks: Uint8Array[] = [];
+  while (reader.remaining > 0) chunks.push(reader.raw(reader.varint()));
+  return { isFirst, chunks, next, head };
+}
