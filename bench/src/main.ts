@@ -36,6 +36,7 @@ import { fillPage } from "./performance-page.ts";
 import { benchCommit, benchFloor, benchProduct } from "./product/product-bench.ts";
 import { printMedians } from "./product/runs.ts";
 import { benchScale } from "./product/scale-bench.ts";
+import { benchFleet } from "./registry/fleet-bench.ts";
 import { benchRegistry } from "./registry/registry-bench.ts";
 import { benchRegistryScale } from "./registry/scale-bench.ts";
 import { benchAgentWaits } from "./registry/waits-bench.ts";
@@ -62,6 +63,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   dashboard: benchDashboard,
   "gossip-burst": benchGossipBurst,
   "grpc-layers": benchGrpcLayers,
+  fleet: benchFleet,
   floor: benchFloor,
   heavy: benchHeavy,
   kubernetes: benchKubernetes,

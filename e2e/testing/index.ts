@@ -1,4 +1,5 @@
 export { needs } from "@caucus/base/testing/internal";
+export { ConsulApi } from "../consul/consul-api.ts";
 export {
   needsRoot,
   outputOf,
