@@ -130,3 +130,14 @@ test("V6 V22: an agent without gossip is down after 20 s of silence, unless most
   await world.pass(3_000);
   assert.deepEqual(down(), []);
 });
+
+test("V6: when the members are cut off from all agents, those that gossip are not marked down first", async () => {
+  const world = new SmallWorld();
+  const names = ["gossiper", "a1", "a2", "a3"];
+  for (const [at, name] of names.entries()) world.start(name, [], at === 0 ? [] : NO_GOSSIP);
+  await world.pass(10_500);
+  world.rumours.clear();
+  for (const name of names) world.cutOff.add(name);
+  await world.pass(60_000);
+  assert.equal(world.leader.catalog().node("gossiper")?.state, "up");
+});

@@ -21,7 +21,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["consul", "internal.ts acl files sessions txn writes reads keys hcl filter calls options.ts"],
   [
     "http",
-    "index.ts registry-link.ts fleet-reader.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts relay auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",
+    "index.ts registry-link.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts relay auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",
   ],
   ["cli", "commands launch daemon options framework"],
 ]);

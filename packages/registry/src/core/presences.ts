@@ -41,6 +41,8 @@ export interface Look {
 interface Presence {
   node: RegistryNode;
   heardMs: number;
+  /** Like `heardMs`, but the end of the brake leaves it as it is. */
+  renewedMs: number;
   /** Whether it has renewed since it entered its state. */
   hasRenewed: boolean;
   /** While it is down: after what time the next of its instances is hidden. */
@@ -53,6 +55,8 @@ export class Presences {
   #lookedMs: number | undefined;
   #brakedSinceMs: number | undefined;
   #isBraking = false;
+  /** No agent without gossip has renewed lately, but it is too early to count them as silent. */
+  #mayBeMass = false;
 
   get isBraking(): boolean {
     return this.#isBraking;
@@ -62,6 +66,7 @@ export class Presences {
     const presence = this.#known.get(name);
     if (presence === undefined || presence.node.state === "restarting") return;
     presence.heardMs = nowMs;
+    presence.renewedMs = nowMs;
     presence.hasRenewed = true;
   }
 
@@ -71,8 +76,10 @@ export class Presences {
     const pauseMs = nowMs - (this.#lookedMs ?? nowMs);
     this.#lookedMs = nowMs;
     if (pauseMs > STALL_MS) {
-      for (const each of this.#known.values())
+      for (const each of this.#known.values()) {
         each.heardMs = Math.min(nowMs, each.heardMs + pauseMs);
+        each.renewedMs = Math.min(nowMs, each.renewedMs + pauseMs);
+      }
     }
     this.#follow(catalog.nodes(), nowMs);
     this.#brake(nowMs);
@@ -93,17 +100,23 @@ export class Presences {
       if (node.state === "external") continue;
       const old = before.get(node.name);
       const isSame = old?.node.session === node.session && old.node.state === node.state;
-      const { hasRenewed = false, heardMs = nowMs } = isSame ? old : {};
-      this.#known.set(node.name, { node, heardMs, hasRenewed, nextHidingMs: undefined });
+      const { hasRenewed = false, heardMs = nowMs, renewedMs = nowMs } = isSame ? old : {};
+      this.#known.set(node.name, { node, heardMs, renewedMs, hasRenewed, nextHidingMs: undefined });
     }
   }
 
   #brake(nowMs: number): void {
     const up = [...this.#known.values()].filter(({ node }) => node.state === "up");
+    const fleet = up.filter(({ node }) => !gossips(node));
     const silent = up.filter(
-      ({ heardMs, node }) => nowMs - heardMs >= (gossips(node) ? MISSED_MS : FLEET_MISSED_MS),
+      ({ heardMs, node }) => nowMs - heardMs >= MISSED_MS && gossips(node),
     ).length;
-    const isMass = silent >= BRAKE_NODES_MIN && 2 * silent > up.length;
+    const isMost = (silent: number): boolean => silent >= BRAKE_NODES_MIN && 2 * silent > up.length;
+    const unheardFor = (ms: number): number =>
+      fleet.filter(({ renewedMs }) => nowMs - renewedMs >= ms).length;
+    const isMass = isMost(silent + unheardFor(FLEET_MISSED_MS));
+    this.#mayBeMass =
+      !isMass && unheardFor(MISSED_MS) === fleet.length && isMost(silent + fleet.length);
     // The others are probably on their way back too.
     if (this.#isBraking && !isMass) for (const presence of up) presence.heardMs = nowMs;
     this.#brakedSinceMs = isMass ? (this.#brakedSinceMs ?? nowMs) : undefined;
@@ -111,7 +124,7 @@ export class Presences {
   }
 
   #aboutUp({ heardMs, node }: Presence, { dateMs, isLost, nowMs }: Look): MarkNode | undefined {
-    if (this.#isBraking) return undefined;
+    if (this.#isBraking || this.#mayBeMass) return undefined;
     const silenceMs = nowMs - heardMs;
     const hasLapsed = gossips(node)
       ? silenceMs >= SILENCE_MS_MAX || (silenceMs >= LAPSE_MS && isLost(node.gossipName))
