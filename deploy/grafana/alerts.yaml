@@ -162,6 +162,14 @@ groups:
         annotations:
           summary: Most nodes of {{ $labels.job }} are silent, and their instances still get traffic.
           runbook: docs/operating/runbook.md#caucusregistrybraking
+      - alert: CaucusTableNearlyFull
+        expr: max by (job, table) (caucus_table_usage_ratio or label_replace(caucus_gossip_table_usage_ratio, "table", "gossip", "", "")) > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The table {{ $labels.table }} of {{ $labels.job }} is over 80% full.
+          runbook: docs/operating/runbook.md#caucustablenearlyfull
       - alert: CaucusChecksOverdue
         expr: caucus_registry_checks_overdue > 0
         for: 5m

@@ -6,6 +6,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { runCommand } from "@caucus/cli/internal";
 import {
   AgentProcess,
   ask,
@@ -403,3 +404,21 @@ test("more targets are silent than a node has places for", PROMTOOL, async (t) =
     await recording.fires("CaucusChecksOverdue");
   });
 });
+
+test("N241: a table is nearly full", PROMTOOL, () =>
+  withRecording({ size: 1 }, async (recording, cluster) => {
+    const node = cluster.node(1);
+    const open = async (): Promise<void> => {
+      for (let at = 0; at < 81; at++) await ask(node, "/api/sessions", { json: {} });
+    };
+    await Promise.all(Array.from({ length: 100 }, open));
+    const said = /the table sessions is over 80% full/;
+    await eventually("the log", () => said.test(node.output));
+    // The dashboard calls no cluster healthy whose reports have a warning.
+    assert.match(JSON.stringify((await ask(node, "/api/cluster/reports")).body), said);
+    const { code, out } = await runCommand(["doctor", `--endpoint=${node.apiAddress}`]);
+    assert.deepEqual([code, out.match(/the table .*/g)], [15, ["the table sessions is 81% full"]]);
+    await recording.pass(6);
+    await recording.fires("CaucusTableNearlyFull");
+  }),
+);

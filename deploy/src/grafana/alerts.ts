@@ -192,6 +192,14 @@ export const ALERTS: readonly Alert[] = [
     summary: `Most nodes of ${CLUSTER} are silent, and their instances still get traffic.`,
   },
   {
+    name: "CaucusTableNearlyFull",
+    severity: "warning",
+    expression:
+      'max by (job, table) (caucus_table_usage_ratio or label_replace(caucus_gossip_table_usage_ratio, "table", "gossip", "", "")) > 0.8',
+    minutes: 5,
+    summary: `The table {{ $labels.table }} of ${CLUSTER} is over 80% full.`,
+  },
+  {
     name: "CaucusChecksOverdue",
     severity: "warning",
     expression: "caucus_registry_checks_overdue > 0",

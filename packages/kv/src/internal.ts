@@ -43,6 +43,13 @@ export {
 } from "./core/registry/validate-registry.ts";
 export { estimateDeletion, isBulkDeletion, mayEndSessions } from "./core/space/bulk-deletions.ts";
 export { isSpaceRefusal, SpaceMeter, UNMETERED_KEYS } from "./core/space/space-meter.ts";
+export {
+  deadKeptMs,
+  NEARLY_FULL_RATIO,
+  readAuthUsage,
+  readTableUsage,
+  type TableUsage,
+} from "./core/space/table-usage.ts";
 export { readSpaceUse } from "./core/space/within-space.ts";
 export {
   type Subjects,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8, latin1 } from "@caucus/base";
 import fc from "fast-check";
-import { readInstance, readServiceName } from "../src/core/registry/registry-records.ts";
+import { HEAD_KEY, readInstance, readServiceName } from "../src/core/registry/registry-records.ts";
 import { checkRecord, restoreState } from "../src/index.ts";
 import { REGISTRY_ROW_BOUNDS } from "../src/model/key-layout.ts";
 import {
@@ -17,6 +17,7 @@ import {
   readRegistryHead,
   readRegistryNode,
 } from "../src/registry.ts";
+import { HEAD_RECORD } from "../src/wire/registry-codec.ts";
 import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
 
 function ttl(id: string, more: Partial<Check> = {}): Check {
@@ -401,5 +402,21 @@ test("a node has up to 16 checks, and 64 from state level 12", () => {
       }),
     );
     assert.equal(outcomes.filter((outcome) => outcome === "ok").length, countMax);
+  }
+});
+
+test("the registry holds more nodes and instances from state level 12", () => {
+  for (const [level, nodes, instances] of [
+    [11, 5_000, 50_000],
+    [12, 15_000, 100_000],
+  ] as const) {
+    const secured = new SecuredState(level);
+    const head = { ...readRegistryHead(secured.state), nodes: nodes - 1, instances: instances - 1 };
+    secured.state.put(HEAD_KEY, HEAD_RECORD.encode(head));
+    const commands = [claim("a"), register("a", "1", "web"), claim("b"), register("a", "2", "web")];
+    assert.deepEqual(
+      commands.map((command) => secured.outcome(ROOT, command).split(" exist")[0]),
+      ["ok", "ok", `quota: ${nodes} nodes`, `quota: ${instances} instances`],
+    );
   }
 });

@@ -1,6 +1,6 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
-export { ETCD_USERS, lockDelayMsOf, roleNameProblem } from "@caucus/kv/internal";
+export { ETCD_USERS, lockDelayMsOf, NEARLY_FULL_RATIO, roleNameProblem } from "@caucus/kv/internal";
 export { type CallerRights, may, rightsOf } from "./api/caller.ts";
 export {
   type ConsulReads,

@@ -7,7 +7,7 @@ export { isImplicit, isOfMember } from "./core/announced.ts";
 export { nodeNameOf } from "./core/definitions.ts";
 export { aclIn, mayReadGossiper, probingNodeOf } from "./core/grants.ts";
 export { type AgentFacts, factsOf, metaOfFacts } from "./core/presence/fleet-agents.ts";
-export { FLEET_RENEW_EVERY_MS } from "./core/presences.ts";
+export { FLEET_RENEW_EVERY_MS } from "./core/presence/presences.ts";
 export { entriesOfName, registeredName } from "./core/servers-alias.ts";
 export { decodeSharedPage, encodeSharedPage, packRows, unpacked } from "./member/packed-pages.ts";
 export { SharedFeed, type SharedPage } from "./member/shared-feed.ts";

@@ -4,7 +4,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { CaucusError, silentLogger } from "@caucus/base";
 import { applyEnvelope, type Command, encodeEnvelope, PendingState } from "@caucus/kv";
 import { type Pairs, type Registration, readFeedPage, readRegistryHead } from "@caucus/kv/registry";
-import type { Rumour } from "../src/core/suspicions.ts";
+import type { Rumour } from "../src/core/presence/suspicions.ts";
 import type { ClusterLink, Probe, Timers } from "../src/driver/ports.ts";
 import { Registry } from "../src/driver/registry.ts";
 
@@ -65,7 +65,7 @@ export class SmallWorld {
   ): Registry {
     this.rumours.set(name, { name, state: "live", failing: "" });
     const leadership = {
-      ...{ term: () => this.term, dateMs: () => 1e12 + this.#nowMs },
+      ...{ term: () => this.term, stateLevel: () => 11, dateMs: () => 1e12 + this.#nowMs },
       write: async (command: Command) => this.write(command),
       onRenewals: (hear: (nodes: readonly string[]) => void) => {
         this.#hear = hear;

@@ -49,15 +49,15 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
   mutant("no change wakes a read", registry("driver/waiters", "index > waiter.index ||", "")),
   mutant(
     "lapsed presence alone marks a node down",
-    registry("core/presences", "&& isLost(node.gossipName)", ""),
+    registry("core/presence/presences", "&& isLost(node.gossipName)", ""),
   ),
   mutant(
     "gossip alone marks a node down",
-    registry("core/presences", "silenceMs >= LAPSE_MS && isLost", "isLost"),
+    registry("core/presence/presences", "silenceMs >= LAPSE_MS && isLost", "isLost"),
   ),
   mutant(
     "agent without gossip lapses like one with",
-    registry("core/presences", "hasLapsed = gossips(node)", "hasLapsed = true"),
+    registry("core/presence/presences", "hasLapsed = gossips(node)", "hasLapsed = true"),
   ),
   mutant(
     "shared page leaves out changes",
@@ -69,15 +69,19 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "restart gets no grace",
-    registry("core/presences", "silenceMs >= (node.downAtMs || GRACE_MS)", "silenceMs >= LAPSE_MS"),
+    registry(
+      "core/presence/presences",
+      "silenceMs >= (node.downAtMs || GRACE_MS)",
+      "silenceMs >= LAPSE_MS",
+    ),
   ),
   mutant(
     "mass silence is not braked",
-    registry("core/presences", "silent >= BRAKE_NODES_MIN &&", "false &&"),
+    registry("core/presence/presences", "silent >= BRAKE_NODES_MIN &&", "false &&"),
   ),
   mutant(
     "leader that stood still counts that as silence",
-    registry("core/presences", "pauseMs > STALL_MS", "false"),
+    registry("core/presence/presences", "pauseMs > STALL_MS", "false"),
   ),
   mutant(
     "new term keeps the times of the old one",
@@ -89,7 +93,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "node that is heard again stays down",
-    registry("core/presences", "hasRenewed && silenceMs < LAPSE_MS", "false"),
+    registry("core/presence/presences", "hasRenewed && silenceMs < LAPSE_MS", "false"),
   ),
   mutant(
     "failed report is not repeated",
@@ -124,7 +128,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "gossip takes out the last instances",
-    registry("core/suspicions", "trusted.length === 0 ? healthy : trusted", "trusted"),
+    registry("core/presence/suspicions", "trusted.length === 0 ? healthy : trusted", "trusted"),
   ),
   mutant(
     "gossip counts beside a leader",

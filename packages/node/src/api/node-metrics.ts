@@ -52,6 +52,8 @@ export interface NodeCounts {
 /** Counters and timings of a node that takes part in Raft, ready to be published. */
 export interface NodeMetrics {
   counts(): NodeCounts;
+  /** @internal How full each replicated table is, from 0 to 1. */
+  tableRatios?(): [table: string, ratio: number][];
   /** Size of the database files in bytes; 0 when nothing is stored on disk. */
   diskBytes(): Promise<number>;
   /**

@@ -19,6 +19,7 @@ import { HistoryComparison } from "../upkeep/history/history-comparison.ts";
 import { HistoryKeeper } from "../upkeep/history/history-keeper.ts";
 import type { MemberContext, MemberJob } from "../upkeep/member-job.ts";
 import { LevelKeeper } from "../upkeep/state-level/level-keeper.ts";
+import { TableMonitor } from "../upkeep/table-monitor.ts";
 import { ClockMonitor } from "../upkeep/time/clock-monitor.ts";
 import { LeaderTime } from "../upkeep/time/leader-time.ts";
 
@@ -121,6 +122,7 @@ function withJobs(
     new HistoryKeeper(context),
     firstCatchUp,
     new ClientAddressKeeper(context),
+    new TableMonitor(context),
   ];
   return { ...context, jobs, autopilot, clusterMonitor, comparison, firstCatchUp, joinLoop };
 }

@@ -4,6 +4,7 @@ import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
 import type { MemberReport } from "../api/member-report.ts";
 import type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "../api/node-metrics.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
+import { tableUsageOf } from "../upkeep/table-monitor.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
 import type { ConnectedNode } from "./phases/connected-node.ts";
@@ -50,6 +51,15 @@ export class NodeMeter implements NodeMetrics {
       connectionsSlowed: rpc.connectionsSlowed,
       storage: storage.meter?.counts(),
     };
+  }
+
+  /** @internal */
+  tableRatios(): [table: string, ratio: number][] {
+    const { active } = this.#node.lifecycle;
+    return Object.entries(active ? tableUsageOf(active) : {}).map(([table, [used, max]]) => [
+      table,
+      used / max,
+    ]);
   }
 
   async diskBytes(): Promise<number> {

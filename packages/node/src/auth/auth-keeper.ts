@@ -6,7 +6,7 @@ import {
   STATE_LEVEL,
   type TokenRecord,
 } from "@caucus/kv";
-import { findLapsedSessions } from "@caucus/kv/internal";
+import { deadKeptMs, findLapsedSessions, readAuthUsage } from "@caucus/kv/internal";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { AccessControl } from "./access-control.ts";
 
@@ -28,7 +28,8 @@ export interface AuthKeeperParts extends Pick<NodeContext, "logger" | "rest" | "
 
 /**
  * N104: while this node leads, makes the cluster require authentication if the node does, takes locks
- * from users who may no longer have them, and removes tokens that expired long ago.
+ * from users who may no longer have them, and removes tokens that expired long ago, or sooner if
+ * their table is nearly full (N240).
  */
 export class AuthKeeper {
   readonly #parts: AuthKeeperParts;
@@ -70,14 +71,16 @@ export class AuthKeeper {
     const tokens = await this.#tokens();
     await this.#releaseLapsedClaims(tokens, version);
     const mortal = tokens.filter(({ expiresAtMs }) => expiresAtMs !== 0);
-    const old = mortal.filter(({ expiresAtMs }) => expiresAtMs + EXPIRED_KEPT_MS <= dateMs);
+    const keptMs = Math.min(EXPIRED_KEPT_MS, deadKeptMs(readAuthUsage(access.view().state)));
+    const old = mortal.filter(({ expiresAtMs }) => expiresAtMs + keptMs <= dateMs);
     await this.#write(
       old
+        .sort((a, b) => a.expiresAtMs - b.expiresAtMs)
         .slice(0, PAGE_TOKENS)
         .map(({ name }) => ({ kind: "delete-auth-record", table: "token", name })),
     );
     const untilMs = mortal
-      .map(({ expiresAtMs }) => expiresAtMs + (expiresAtMs > dateMs ? 0 : EXPIRED_KEPT_MS))
+      .map(({ expiresAtMs }) => expiresAtMs + (expiresAtMs > dateMs ? 0 : keptMs))
       .reduce((first, next) => Math.min(first, next), Number.POSITIVE_INFINITY);
     this.#done = { version, untilMs };
     return false;

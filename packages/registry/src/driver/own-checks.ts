@@ -13,7 +13,7 @@ import {
   REGISTRY_LIMITS,
 } from "@caucus/kv/registry";
 import type { CatalogChange } from "../core/catalog.ts";
-import { failingText } from "../core/suspicions.ts";
+import { failingText } from "../core/presence/suspicions.ts";
 import { CheckRunner } from "./check-runner.ts";
 import type { Follower } from "./follower.ts";
 import type { Pauses } from "./pauses.ts";

@@ -11,7 +11,7 @@ import {
 } from "@caucus/kv/registry";
 import { isDeclaredCheck } from "../core/definitions.ts";
 import { factsTextOf, gossips } from "../core/presence/fleet-agents.ts";
-import { FLEET_RENEW_EVERY_MS, mark, RENEW_EVERY_MS } from "../core/presences.ts";
+import { FLEET_RENEW_EVERY_MS, mark, RENEW_EVERY_MS } from "../core/presence/presences.ts";
 import type { Follower } from "./follower.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Timers } from "./ports.ts";

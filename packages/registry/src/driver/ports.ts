@@ -8,7 +8,7 @@ import type {
   RegistryCommand,
 } from "@caucus/kv/registry";
 import type { ServiceVerb } from "../core/grants.ts";
-import type { Rumour } from "../core/suspicions.ts";
+import type { Rumour } from "../core/presence/suspicions.ts";
 
 export interface Timers {
   /** Never goes back. */

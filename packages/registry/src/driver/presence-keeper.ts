@@ -1,7 +1,9 @@
 import type { Logger } from "@caucus/base";
+import { STATE_LEVEL } from "@caucus/kv";
 import type { RegistryCommand } from "@caucus/kv/registry";
 import type { Catalog } from "../core/catalog.ts";
-import { Presences } from "../core/presences.ts";
+import { evictions, RETURN_MS } from "../core/presence/evictions.ts";
+import { Presences } from "../core/presence/presences.ts";
 import type { Timers, Witness } from "./ports.ts";
 
 const WRITES_MAX = 64;
@@ -14,6 +16,8 @@ export interface Leadership {
   term(): number | undefined;
   /** The cluster's date, in ms since the epoch. */
   dateMs(): number;
+  /** @internal Decides how much the registry holds. */
+  stateLevel?(): number;
   /** Fails unless this node leads. */
   write(command: RegistryCommand): Promise<number>;
   /** `hear` is told the nodes that renew their presence here. */
@@ -32,6 +36,7 @@ export interface PresenceKeeperParts {
 export class PresenceKeeper {
   readonly #parts: PresenceKeeperParts;
   readonly #writing = new Set<string>();
+  #evictsFromMs = 0;
   #led: { readonly term: number; readonly presences: Presences } | undefined;
 
   constructor(parts: PresenceKeeperParts) {
@@ -55,6 +60,7 @@ export class PresenceKeeper {
     const term = catalog.isLoaded ? leadership.term() : undefined;
     if (term !== this.#led?.term) {
       this.#led = term === undefined ? undefined : { term, presences: new Presences() };
+      this.#evictsFromMs = timers.nowMs() + RETURN_MS;
     }
     if (this.#led === undefined) return;
     let live: ReadonlySet<string> | undefined;
@@ -71,7 +77,10 @@ export class PresenceKeeper {
     const look = { catalog, isLost, nowMs: timers.nowMs(), dateMs: leadership.dateMs() };
     const commands = this.#led.presences.decide(look);
     if (!wasBraking && this.#led.presences.isBraking) logger.warn(BRAKE);
-    for (const command of commands) {
+    const mayEvict = look.nowMs >= this.#evictsFromMs && !this.#led.presences.isBraking;
+    const level = leadership.stateLevel?.() ?? STATE_LEVEL.fleets;
+    // Evictions come last, so that a node that is heard again is marked up instead.
+    for (const command of commands.concat(mayEvict ? evictions(catalog, level, look.dateMs) : [])) {
       const { node } = command;
       if (this.#writing.has(node) || this.#writing.size >= WRITES_MAX) continue;
       this.#writing.add(node);

@@ -2,8 +2,8 @@
 import { CaucusError, type Logger } from "@caucus/base";
 import type { Check, CheckResult, NodeDefinition, Registration } from "@caucus/kv/registry";
 import type { Catalog, CatalogChange } from "../core/catalog.ts";
+import { type Rumour, Suspicions } from "../core/presence/suspicions.ts";
 import type { ServiceEntry, ServiceView } from "../core/service-view.ts";
-import { type Rumour, Suspicions } from "../core/suspicions.ts";
 import { Follower } from "./follower.ts";
 import { OwnChecks } from "./own-checks.ts";
 import { OwnNode } from "./own-node.ts";
@@ -104,6 +104,11 @@ export class Registry {
 
   get isLoaded(): boolean {
     return this.#follower.catalog.isLoaded;
+  }
+
+  /** @internal Whether the members refuse this agent's token, so that its copy gets no more changes. */
+  get isRefused(): boolean {
+    return this.#follower.refusal !== undefined;
   }
 
   /** The entries that should get traffic: the same array for as long as they are the same. */

@@ -1,6 +1,6 @@
 /** What a member does for the registry: for its own, for those of agents, and for its clients. */
 import { CaucusError, DecodeError, latin1 } from "@caucus/base";
-import { type Command, decodeCommand, type KeyRange } from "@caucus/kv";
+import { type Command, decodeCommand, type KeyRange, readStateLevel } from "@caucus/kv";
 import { MEMBER_OWNER, ofAcl } from "@caucus/kv/internal";
 import {
   FEED_START,
@@ -70,6 +70,7 @@ export class RegistrySource {
     this.leadership = {
       term: () => registry.leadingTerm(),
       dateMs: () => access.dateMs(),
+      stateLevel: () => readStateLevel(access.view().state),
       write: (command) =>
         service.write(command, { principal: MEMBER, forward: false }).then(indexAfter),
       onRenewals: (hear) => registry.onRenewals(hear),

@@ -82,4 +82,10 @@ export function declareKvCounts(registry: Registry, metrics: NodeMetrics): void 
     "Latest revision at which another member held the same data.",
     () => metrics.counts().comparedRevision,
   );
+  new Series(registry, "caucus_table").gaugeBy(
+    "usage_ratio",
+    "How full each replicated table is, from 0 to 1.",
+    "table",
+    () => metrics.tableRatios?.() ?? [],
+  );
 }

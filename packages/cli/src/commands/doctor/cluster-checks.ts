@@ -22,6 +22,7 @@ import {
   checkSpace,
 } from "./node-checks.ts";
 import type { Survey, SurveyedNode } from "./survey.ts";
+import { checkTables } from "./table-checks.ts";
 
 const NAMED_AGENTS_MAX = 5;
 
@@ -47,6 +48,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     fsync: each(checkFsync),
     "disk-space": each(checkSpace),
     "open-files": each(checkOpenFiles),
+    tables: checkTables(survey.nodes.map(({ metrics }) => metrics)),
     backup: checkBackup(survey),
     restart: each(checkRestart),
   });

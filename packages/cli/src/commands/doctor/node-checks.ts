@@ -21,7 +21,8 @@ const CLOCK_PROBLEM_SECONDS = 5;
 const KEEPS_OLD_FILE = "; the node keeps using what it had";
 
 /** The warnings of a node that the checks of its metrics report too, with advice. */
-const TOLD_BY_METRICS = /^the (disk of this node is|clock of this node is|\w+ certificate expire)/;
+const TOLD_BY_METRICS =
+  /^the (disk of this node is|clock of this node is|\w+ certificate expire|table \w+ is over|gossip table is)/;
 
 /** A member of 0.5.0 gives the bare reason. */
 const HAS_EXPIRED = /^(credential|jwt)_expired$| has expired(:|$)/;

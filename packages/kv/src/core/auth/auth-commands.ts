@@ -194,7 +194,7 @@ function putRecord(
 }
 
 /** Whoever can log in can make tokens of Consul, which must leave room for those of an admin. */
-function recordsMax(table: AuthTable, level: number): number {
+export function recordsMax(table: AuthTable, level: number): number {
   if (level < STATE_LEVEL.acls) return OLD_AUTH_RECORDS_MAX;
   return table === "acl" ? ACL_LIMITS.records : AUTH_RECORDS_MAX;
 }

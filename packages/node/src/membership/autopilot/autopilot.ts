@@ -12,7 +12,7 @@ import { LeaderObserver } from "./leader-observer.ts";
 import { commitDecision, DecisionLog } from "./membership-changes.ts";
 import { OperatorChanges } from "./operator-changes.ts";
 import { PolicyStore } from "./policy-store.ts";
-import { decideVoters, explainLearner } from "./promoter.ts";
+import { decideDeadLearner, decideVoters, explainLearner } from "./promoter.ts";
 
 /** Maximum number of discovered nodes in a view. */
 const DISCOVERED_MAX = 64;
@@ -76,12 +76,12 @@ export class Autopilot {
     });
   }
 
-  /** While this node leads, calls `decideVoters` regularly and carries out its decisions. */
+  /** While this node leads, decides regularly about voters and dead learners, and makes the changes. */
   async run(): Promise<void> {
     const { clock, limits, raft, rest, signal, sleep } = this.#parts;
     while (!signal.aborted) {
       const state = this.#observer.observe();
-      const found = state && decideVoters(state, limits);
+      const found = state && (decideVoters(state, limits) ?? decideDeadLearner(state, limits));
       if (found === undefined) {
         await (state === undefined || isCalm(state) ? rest : sleep)(LOOK_EVERY_MS);
         continue;

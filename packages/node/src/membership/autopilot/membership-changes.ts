@@ -75,6 +75,15 @@ export function addLearner(
   );
 }
 
+export function dropLearner(
+  configuration: Configuration,
+  expectedConfigurationIndex: LogIndex,
+  dropped: MemberKey,
+): MembershipChange {
+  const learners = configuration.learners.filter((key) => key !== dropped);
+  return changeTo(configuration, expectedConfigurationIndex, configuration.voters, learners);
+}
+
 /** Keeps the voters and learners, but records new addresses for `member`. */
 export function recordMember(
   configuration: Configuration,

@@ -11,7 +11,7 @@ import {
 import type { AutopilotLimits } from "./autopilot-options.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
 import type { DecidedChange } from "./membership-changes.ts";
-import { decideVoters, explainLearner } from "./promoter.ts";
+import { decideDeadLearner, decideVoters, explainLearner } from "./promoter.ts";
 
 const LIMITS: AutopilotLimits = {
   replaceAfterMs: 10_000,
@@ -179,4 +179,30 @@ test("N37: each learner is told why it is no voter", () => {
   const full = stateOf([ONE, TWO, THREE, FOUR, FIVE], [SIX]);
   assert.match(why(full, SIX), /there are 5 voters/);
   assert.match(why({ ...full, votersSinceMs: 5 }, SIX), /changed less than 10000 ms ago/);
+});
+
+test("N240: near the limit of members, the learner that has been dead longest is removed", () => {
+  const removed = (count: number, deadMs: number, adapt = automatic): number[] => {
+    const live = Array.from({ length: count - 5 }, (_, at) => memberWith(`x${at}-`, 10 + at));
+    const all = silenced(stateOf([ONE, TWO, THREE], [FOUR, FIVE, ...live]), THREE, 9 * deadMs);
+    const state = adapt(silenced(silenced(all, FOUR, deadMs), FIVE, deadMs + 1));
+    const { members } = decideDeadLearner(state, LIMITS)?.change ?? state.configuration;
+    return state.configuration.members
+      .filter((each) => !members.includes(each))
+      .map(({ label }) => label);
+  };
+  assert.deepEqual([removed(48, 1e9), removed(49, 3e6), removed(49, 4e6)], [[], [], [5]]);
+  assert.deepEqual([removed(64, DEAD_MS / 2), removed(64, DEAD_MS)], [[], [5]]);
+  assert.deepEqual(
+    removed(64, 1e9, (state) => state),
+    [],
+  );
+  assert.deepEqual(
+    removed(64, 1e9, (state) => automatic(state, [5])),
+    [4],
+  );
+  assert.deepEqual(
+    removed(64, 1e9, (state) => automatic(silenced(state, FIVE, 2e9, 0))),
+    [4],
+  );
 });

@@ -9,17 +9,19 @@
  * N11: otherwise, the number of voters grows 1 → 3 → 5.
  * N34: voters change only while quorums of both the old and the new voters are responding.
  */
+import { deadKeptMs } from "@caucus/kv/internal";
 import {
   type Configuration,
   isJoint,
   isVoter,
+  MEMBERS_MAX,
   type Member,
   type MemberKey,
   memberOf,
 } from "@caucus/raft";
 import type { AutopilotLimits } from "./autopilot-options.ts";
 import { type AutopilotState, answersNow, awayMs, objectionToVoters } from "./autopilot-state.ts";
-import { type DecidedChange, promote } from "./membership-changes.ts";
+import { type DecidedChange, describeMember, dropLearner, promote } from "./membership-changes.ts";
 
 /** Autopilot adds no voters beyond this number, but an operator may. */
 const VOTERS_MAX = 5;
@@ -36,6 +38,27 @@ export function decideVoters(
     decideDeadVoter(state, limits) ??
     decideGrowth(state, limits)
   );
+}
+
+/** N240: if membership is automatic and nearly at its limit, removes the learner that has been dead longest. */
+export function decideDeadLearner(
+  state: AutopilotState,
+  limits: AutopilotLimits,
+): DecidedChange | undefined {
+  const { configuration, configurationIndex, policy } = state;
+  const { learners, members } = configuration;
+  if (!policy.automatic || !state.isSettled || isJoint(configuration)) return undefined;
+  const keptMs = Math.max(limits.deadVoterAfterMs, deadKeptMs([members.length, MEMBERS_MAX]));
+  const [dead] = members
+    .filter(({ key, label }) => learners.includes(key) && !policy.paused.includes(label))
+    .filter(({ key }) => unseenMs(state, key) > keptMs)
+    .sort((a, b) => unseenMs(state, b.key) - unseenMs(state, a.key));
+  if (dead === undefined) return undefined;
+  return {
+    change: dropLearner(configuration, configurationIndex, dead.key),
+    summary: `${describeMember(dead)} is removed`,
+    reason: `the cluster has ${members.length} of at most ${MEMBERS_MAX} members, and neither gossip nor Raft has heard from this learner for ${Math.round(unseenMs(state, dead.key))} ms`,
+  };
 }
 
 /** Why a learner does not vote, as a sentence. */

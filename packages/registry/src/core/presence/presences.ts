@@ -8,8 +8,8 @@ import {
   type RegistryNode,
   type RemoveNode,
 } from "@caucus/kv/registry";
-import type { Catalog } from "./catalog.ts";
-import { gossips } from "./presence/fleet-agents.ts";
+import type { Catalog } from "../catalog.ts";
+import { gossips } from "./fleet-agents.ts";
 
 export const RENEW_EVERY_MS = 1_000;
 /** V4: a node is down after this silence if gossip has lost it too, and otherwise after the longer one. */

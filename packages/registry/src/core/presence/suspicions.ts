@@ -3,10 +3,10 @@
  * and never the last ones.
  */
 import { crc32, encodeUtf8 } from "@caucus/base";
-import type { Catalog } from "./catalog.ts";
-import { gossips } from "./presence/fleet-agents.ts";
+import type { Catalog } from "../catalog.ts";
+import type { ServiceEntry } from "../service-view.ts";
+import { gossips } from "./fleet-agents.ts";
 import { GRACE_MS } from "./presences.ts";
-import type { ServiceEntry } from "./service-view.ts";
 
 /** What gossip says about one node. */
 export interface Rumour {
