@@ -178,11 +178,18 @@ test("N106, N107: the doctor announces the end of an agent's token, and the agen
   );
   assert.match((await doctor()).out, new RegExp(`problem +credentials +${subject} expire`));
   await logs(/refuse the token in --agent-token-file.*: the credential has expired/);
+  // H230, as a probe without a credential sees it.
+  const probe = async (query: string): Promise<number> =>
+    (await fetch(`http://${agent.apiAddress}/readyz${query}`)).status;
+  assert.deepEqual([await probe(""), await probe("?strict")], [200, 503]);
+  const atAgent = await runCommand(["doctor", `--endpoint=http://${agent.apiAddress}`]);
+  assert.match(atAgent.out, /problem +agents .*members refuse/);
   const { code, out } = await doctor();
   assert.match(out, /its credential has expired\n.*give it a new credential/);
   assert.deepEqual([code, /give it a role/.test(out)], [15, false]);
   await give("never");
   await logs(/accept this agent's token again/);
+  assert.equal(await probe("?strict"), 200);
   await cluster.caucus("auth", "token", "revoke", id);
   assert.doesNotMatch((await doctor()).out, /^\w+ +credentials/m);
 });

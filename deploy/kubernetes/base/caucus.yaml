@@ -97,7 +97,7 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz?strict
               port: health
             periodSeconds: 2
             timeoutSeconds: 5

@@ -75,7 +75,7 @@ const CONTAINER: Container = {
   // A probe that can kill the pod must not depend on other pods.
   startupProbe: probe("/livez", 2, 300),
   livenessProbe: probe("/livez", 10, 6),
-  readinessProbe: probe("/readyz", 2, 3),
+  readinessProbe: probe("/readyz?strict", 2, 3),
   // Services go on sending new connections to a pod for a moment after its deletion has begun.
   lifecycle: { preStop: { sleep: { seconds: 5 } } },
   // No limit on the processor: a throttled leader misses its heartbeats.

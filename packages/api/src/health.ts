@@ -46,6 +46,17 @@ export const readyzSchema = {
   tags: ["health"],
   summary:
     "Readiness. 503 with reasons while the node cannot serve every request or lags behind the others.",
+  querystring: {
+    type: "object",
+    properties: {
+      strict: {
+        type: "string",
+        enum: ["", "true", "false"],
+        description:
+          "Also 503 on an agent that has neither a member nor a copy of the registry, or whose token the members refuse. Needs no value.",
+      },
+    },
+  },
   response: { 200: ready, 503: ready, "4xx": problemResponses["4xx"] },
 } as const;
 

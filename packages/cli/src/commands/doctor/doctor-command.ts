@@ -6,6 +6,7 @@ import type { ClientFlags } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { STATUS_SCHEMA } from "../cluster/status-command.ts";
 import { judgeAcls } from "./acl-checks.ts";
+import { judgeAgents } from "./agent-checks.ts";
 import { judgeCluster } from "./cluster-checks.ts";
 import { type Finding, findingLines } from "./finding.ts";
 import { surveyCluster } from "./survey.ts";
@@ -20,7 +21,7 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
   otherWords: ["diagnose"],
   summary: "looks for faults in a running cluster or a data directory, and gives advice",
   about: [
-    "Checks every member of a running cluster: identity, health, versions, security settings, certificates, credentials in use that expire soon, the clients that it has refused lately, clocks, fsync latency, disk space, open files, the age of the last backup, and what a restart of each node would risk. It needs no leader, and changes nothing.",
+    "Checks every member of a running cluster: identity, health, versions, security settings, certificates, credentials in use that expire soon, the clients that it has refused lately, clocks, fsync latency, disk space, open files, tables that are nearly full, the age of the last backup, and what a restart of each node would risk. It also checks the agents that --endpoint names. It needs no leader, and changes nothing.",
     "With --data-dir, it checks that directory instead: whether a node would start from it, whether all data can be read, and its disk. The node can't start meanwhile.",
     "Exits with 15 if it finds a problem.",
   ],
@@ -56,8 +57,15 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
 async function examine(flags: DoctorFlags, sources: Sources): Promise<readonly Finding[]> {
   const endpointSource = sources["endpoint"]?.kind;
   if (flags.dataDir === undefined) {
-    const survey = await surveyCluster(flags, endpointSource === "default");
-    return [...judgeCluster(survey), ...(await judgeAcls(flags, survey))];
+    const agents = judgeAgents(flags);
+    const survey = await surveyCluster(flags, endpointSource === "default").catch(
+      async (thrown: unknown) => {
+        // An agent that is not ready explains why no member has answered.
+        if (!(await agents).some(({ severity }) => severity === "problem")) throw thrown;
+      },
+    );
+    if (survey === undefined) return await agents;
+    return [...judgeCluster(survey), ...(await agents), ...(await judgeAcls(flags, survey))];
   }
   if (endpointSource === "flag")
     throw new ExitError("usage", "use either --data-dir or --endpoint, not both");

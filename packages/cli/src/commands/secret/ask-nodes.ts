@@ -32,10 +32,11 @@ export async function askNodes<Body>(
   throw new CaucusError("unavailable", failures.join("; "));
 }
 
-/** Rejects unless the status is 200. */
+/** Rejects unless the status is one of `accepted`. */
 export async function askNode(
   endpoint: string,
   { body, method, path, timeoutMs, token, transport = nodeTransport() }: NodeRequest,
+  accepted: readonly number[] = [200],
 ): Promise<TransportResponse> {
   const shown = typeof token === "function" ? await token() : token;
   const response = await transport.send({
@@ -48,7 +49,7 @@ export async function askNode(
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(timeoutMs),
   });
-  if (response.status === 200) return response;
+  if (accepted.includes(response.status)) return response;
   const answer: { readonly code?: unknown; readonly detail?: unknown } = JSON.parse(response.text);
   throw new CaucusError(
     isErrorCode(answer.code) ? answer.code : "unavailable",

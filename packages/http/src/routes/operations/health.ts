@@ -13,6 +13,8 @@ import type { TypedApp } from "../../schemas/schema-types.ts";
 
 const OPEN_GOSSIP =
   "because of --gossip-seal, whoever reaches this node over UDP can read and forge gossip";
+const SERVES_NOTHING =
+  "this agent serves nothing: it has neither a member nor a copy of the registry";
 
 export function registerHealthRoutes(
   app: TypedApp,
@@ -33,7 +35,12 @@ export function registerHealthRoutes(
     return reply.code(isLeader ? 200 : 503).send({ is_leader: isLeader });
   });
   app.get("/readyz", { access: "public", schema: readyzSchema }, async (request, reply) => {
-    const { isReady, reasons } = node.readiness();
+    const { isReady: isNodeReady, reasons } = node.readiness();
+    const registry = config.registry?.registry;
+    const servesNothing = forwarder?.hasMember === false && registry?.isLoaded !== true;
+    // H230: without `strict`, an agent's status does not depend on the members.
+    const isStrict = (request.query.strict ?? "false") !== "false";
+    const isReady = isNodeReady && !(isStrict && (servesNothing || registry?.isRefused === true));
     reply.code(isReady ? 200 : 503);
     if (!(await gate.reveals(request, "cluster:view"))) return { ready: isReady, reasons: [] };
     return reply.send({
@@ -41,13 +48,14 @@ export function registerHealthRoutes(
       reasons: [
         ...reasons,
         ...(forwarder === undefined ? [] : [forwarder.describe()]),
+        ...(servesNothing ? [SERVES_NOTHING] : []),
         ...connections.warnings(),
         ...(config.security?.warnings() ?? []),
         ...(config.security?.mode === "required" && config.gossip?.isSealRequired === false
           ? [OPEN_GOSSIP]
           : []),
         ...(config.isInsecure ? ["this node runs with --insecure, which keeps nobody out"] : []),
-        ...(config.registry?.registry.warnings() ?? []),
+        ...(registry?.warnings() ?? []),
         ...config.warnings(),
       ],
     });
