@@ -32,8 +32,15 @@ export class TableMonitor implements MemberJob {
   }
 
   async run(): Promise<void> {
-    const { clock, logger, rest, signal } = this.#parts;
+    const { clock, logger, raft, rest, signal } = this.#parts;
+    let seenIndex = -1;
     while (!signal.aborted) {
+      const { appliedIndex } = raft.driver.view();
+      if (appliedIndex === seenIndex && this.warning === undefined) {
+        await rest(LOOK_EVERY_MS);
+        continue;
+      }
+      seenIndex = appliedIndex;
       const full = Object.entries(tableUsageOf(this.#parts)).filter(
         ([, [used, max]]) => used / max > NEARLY_FULL_RATIO,
       );
