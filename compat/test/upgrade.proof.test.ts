@@ -1,34 +1,30 @@
 /** An upgrade from a real build of the last release, which is made from this repository's history. */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { eventually, freePorts } from "@caucus/base/testing";
-import {
-  AgentProcess,
-  ask,
-  clusterView,
-  type Endpoint,
-  type ProcessCluster,
-  withCluster,
-} from "@caucus/cli/testing";
+import { eventually } from "@caucus/base/testing";
+import { ask, clusterView, type Endpoint, withCluster } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { programOf, RELEASES, type Release, ROOT, run } from "../src/releases.ts";
+import {
+  assertRegistryIsWhole,
+  buildRelease,
+  registerChecked,
+  replace,
+  startAgent,
+  whyMissing,
+} from "./upgrade-steps.ts";
 
-const { commit, version } = RELEASES.at(-1) as Release;
-const isKnown = await run("git", ["cat-file", "-e", commit], { cwd: ROOT }).then(
-  () => true,
-  () => false,
-);
-const skip = !isKnown && `not installed: the commit ${commit}, which a shallow clone lacks`;
+const release = RELEASES.at(-1) as Release;
+const { version } = release;
+const skip = await whyMissing(release);
 
 test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
   skip,
 }, async (t) => {
-  const old = await buildRelease(t);
+  const old = await buildRelease(t, release);
   const oldClient = await import(
     pathToFileURL(join(old, "packages/client/dist/src/index.js")).href
   );
@@ -98,57 +94,6 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
     });
   });
 });
-
-async function buildRelease(t: TestContext): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), "caucus-release-"));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
-  await run("git", ["clone", "--no-checkout", ROOT, folder]);
-  await run("git", ["checkout", commit], { cwd: folder });
-  await run("npm", ["run", "build"], { cwd: folder });
-  return folder;
-}
-
-/** Registers an instance through Consul's API, with an HTTP check of the agent itself. */
-async function registerChecked({ apiAddress }: Endpoint, Name = "web"): Promise<void> {
-  const Check = { HTTP: `http://${apiAddress}/livez`, Interval: "1s" };
-  const request = { method: "PUT", body: JSON.stringify({ Name, Port: 80, Check }) };
-  await eventually(`${Name} is registered`, async () => {
-    const answer = await fetch(`http://${apiAddress}/v1/agent/service/register`, request);
-    assert.equal(answer.status, 200, await answer.text());
-  });
-}
-
-async function assertRegistryIsWhole(nodes: readonly Endpoint[], name = "web"): Promise<void> {
-  for (const node of nodes) {
-    await eventually(`${node.apiAddress} has all members, and ${name} on both agents`, async () => {
-      const asked = ["caucus", name].map((each) => ask(node, `/api/services/${each}`));
-      const passing = (await Promise.all(asked)).map(({ body }) => Object(body).passing);
-      assert.deepEqual(passing, [3, 2]);
-    });
-  }
-}
-
-async function startAgent(
-  t: TestContext,
-  { nodes }: ProcessCluster,
-  name: string,
-  program: string,
-) {
-  const seeds = nodes.map(({ apiAddress }) => apiAddress).join();
-  const agent = new AgentProcess(name, `127.0.0.1:${await freePorts(1)}`, ["--seed", seeds]);
-  agent.program = program;
-  t.after(() => agent.kill());
-  await agent.start();
-  return agent;
-}
-
-async function replace(cluster: ProcessCluster, label: number, program: string): Promise<void> {
-  const node = cluster.node(label);
-  assert.equal((await node.kill("SIGTERM")).code, 0);
-  node.program = program;
-  await node.start();
-  await cluster.ready();
-}
 
 /** Counts up in a session while it holds a lock, and follows the count with a watch. */
 class Load {

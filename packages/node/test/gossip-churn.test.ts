@@ -121,6 +121,21 @@ test("G35: a member's last entry and a node of no cluster keep their day, also i
   assert.equal(seed.nodeStates().length, 2);
 });
 
+test("G35: a dead agent is passed on for only half of the short grace", async () => {
+  const fleet = new VirtualFleet();
+  const [seed, dead] = [await fleet.member(0), await fleet.agent(1)];
+  fleet.run(5_000);
+  await fleet.cluster.during(dead.leave());
+  const early = await fleet.agent(2);
+  fleet.run(0.6 * SHORT_GRACE_MS);
+  const late = await fleet.agent(3);
+  fleet.run(3_000);
+  assert.deepEqual(
+    [seed, early, late].map((node) => knows(node, dead)),
+    [true, true, false],
+  );
+});
+
 test("G35: a partition that outlasts the short grace heals, even without the seed", async () => {
   const fleet = new VirtualFleet();
   await fleet.agent(0);

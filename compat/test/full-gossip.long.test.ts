@@ -1,0 +1,119 @@
+/** Real members and agents, after more nodes have come and gone than a table of gossip holds. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import { scaled } from "@caucus/base/testing/internal";
+import { ask, type Endpoint, type ProcessCluster, withCluster } from "@caucus/cli/testing";
+import { startGossip } from "@caucus/node";
+import { programOf, RELEASES, type Release, ROOT } from "../src/releases.ts";
+import {
+  assertRegistryIsWhole,
+  buildRelease,
+  registerChecked,
+  replace,
+  startAgent,
+  whyMissing,
+} from "./upgrade-steps.ts";
+
+const NOW = programOf(ROOT);
+/** The last release whose tables evict nothing. */
+const OLD = RELEASES.find(({ version }) => version === "0.5.0") as Release;
+/** Too long for the few bytes that a full table has left. */
+const LATE = "late".padEnd(50, "e");
+/** The length of a default name, and what an entry of a digest takes beside its name. */
+const [NAME_BYTES, ENTRY_BYTES] = [41, 41];
+const skip = await whyMissing(OLD);
+
+test("G34: after the dead have filled the tables, a new agent serves, and two rolling restarts cut off no agent", async (t) => {
+  await withCluster({}, async (cluster) => {
+    const early = await startAgent(t, cluster, "early", NOW);
+    await registerChecked(early);
+    await comeAndGo(cluster);
+    const late = await startAgent(t, cluster, LATE, NOW);
+    await registerChecked(late);
+    await assertServing([early, late]);
+    for (const label of [1, 2, 3, 1, 2, 3]) await replace(cluster, label, NOW);
+    await assertServing([early, late]);
+  });
+});
+
+test("G34: a cluster of 0.5.0 whose tables are full recovers by a rolling upgrade", {
+  skip,
+}, async (t) => {
+  const before = programOf(await buildRelease(t, OLD));
+  await withCluster({ program: before }, async (cluster) => {
+    const early = await startAgent(t, cluster, "early", before);
+    await registerChecked(early);
+    await comeAndGo(cluster);
+    const late = await startAgent(t, cluster, LATE, NOW);
+    for (const node of cluster.nodes) {
+      await eventually("a refusal", async () => (await metric(node, "nodes_refused_total")) > 0);
+    }
+    assert.equal(await write(late), 503);
+    for (const label of [1, 2, 3]) await replace(cluster, label, NOW);
+    await eventually(
+      "the new agent serves beside an old one",
+      async () => (await write(late)) === 200,
+    );
+    await early.kill("SIGTERM");
+    early.program = NOW;
+    await early.start();
+    for (const agent of [early, late]) await registerChecked(agent);
+    await assertServing([early, late]);
+  });
+});
+
+/**
+ * Lets 804 nodes join and leave, six at a time, with names of the default length. At a lower scale,
+ * fewer nodes with longer names take as many bytes, and the last 24 fill the gap that these leave.
+ */
+async function comeAndGo({ nodes }: ProcessCluster): Promise<void> {
+  const seeds = nodes.slice(0, 1).map(({ apiAddress }) => apiAddress);
+  const batches = scaled(130, 13);
+  const nameBytes = Math.ceil((130 / batches) * (ENTRY_BYTES + NAME_BYTES)) - ENTRY_BYTES;
+  let count = 0;
+  const visit = async (bytes: number): Promise<void> => {
+    const gossip = await startGossip(
+      // One seed and small tables keep the visitors cheap.
+      {
+        listenAddress: "127.0.0.1:0",
+        seeds,
+        digestBytesMax: 2_000,
+        nodeName: String(count++).padEnd(bytes, "v"),
+      },
+      { apiAddress: "127.0.0.1:10001", version: OLD.version, raft: undefined },
+    );
+    try {
+      await eventually("a seed answers", () => gossip.service.members().length > 1);
+    } finally {
+      await gossip.leave();
+    }
+  };
+  for (let batch = 0; batch < batches + 4; batch++) {
+    const bytes = batch < batches ? nameBytes : NAME_BYTES;
+    await Promise.all(Array.from({ length: 6 }, () => visit(bytes)));
+  }
+  for (const node of nodes) {
+    await eventually("the table is full", async () =>
+      assert.ok((await metric(node, "dead_nodes")) > 0.95 * 6 * batches),
+    );
+  }
+}
+
+async function assertServing(agents: readonly Endpoint[]): Promise<void> {
+  for (const agent of agents) {
+    await eventually("the agent sees all nodes, and writes", async () => {
+      assert.deepEqual([await metric(agent, "live_nodes"), await write(agent)], [5, 200]);
+    });
+  }
+  await assertRegistryIsWhole(agents);
+}
+
+async function write(node: Endpoint): Promise<number> {
+  return (await ask(node, "/api/write", { json: { key: "k", value: "v" } })).status;
+}
+
+async function metric({ apiAddress }: Endpoint, name: string): Promise<number> {
+  const text = await (await fetch(`http://${apiAddress}/metrics/prometheus`)).text();
+  return Number(new RegExp(`^caucus_gossip_${name} (.+)$`, "m").exec(text)?.[1]);
+}

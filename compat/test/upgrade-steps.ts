@@ -1,0 +1,75 @@
+/** What the tests of upgrades do with real processes. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { eventually, freePorts } from "@caucus/base/testing";
+import { AgentProcess, ask, type Endpoint, type ProcessCluster } from "@caucus/cli/testing";
+import { type Release, ROOT, run } from "../src/releases.ts";
+
+/** Why the release can't be built here, or false if it can. */
+export function whyMissing({ commit }: Release): Promise<string | false> {
+  return run("git", ["cat-file", "-e", commit], { cwd: ROOT }).then(
+    () => false,
+    () => `not installed: the commit ${commit}, which a shallow clone lacks`,
+  );
+}
+
+export async function buildRelease(t: TestContext, { commit }: Release): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "caucus-release-"));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  await run("git", ["clone", "--no-checkout", ROOT, folder]);
+  await run("git", ["checkout", commit], { cwd: folder });
+  await run("npm", ["run", "build"], { cwd: folder });
+  return folder;
+}
+
+/** Registers an instance through Consul's API, with an HTTP check of the agent itself. */
+export async function registerChecked({ apiAddress }: Endpoint, Name = "web"): Promise<void> {
+  const Check = { HTTP: `http://${apiAddress}/livez`, Interval: "1s" };
+  const request = { method: "PUT", body: JSON.stringify({ Name, Port: 80, Check }) };
+  await eventually(`${Name} is registered`, async () => {
+    const answer = await fetch(`http://${apiAddress}/v1/agent/service/register`, request);
+    assert.equal(answer.status, 200, await answer.text());
+  });
+}
+
+export async function assertRegistryIsWhole(
+  nodes: readonly Endpoint[],
+  name = "web",
+): Promise<void> {
+  for (const node of nodes) {
+    await eventually(`${node.apiAddress} has all members, and ${name} on both agents`, async () => {
+      const asked = ["caucus", name].map((each) => ask(node, `/api/services/${each}`));
+      const passing = (await Promise.all(asked)).map(({ body }) => Object(body).passing);
+      assert.deepEqual(passing, [3, 2]);
+    });
+  }
+}
+
+export async function startAgent(
+  t: TestContext,
+  { nodes }: ProcessCluster,
+  name: string,
+  program: string,
+): Promise<AgentProcess> {
+  const seeds = nodes.map(({ apiAddress }) => apiAddress).join();
+  const agent = new AgentProcess(name, `127.0.0.1:${await freePorts(1)}`, ["--seed", seeds]);
+  agent.program = program;
+  t.after(() => agent.kill());
+  await agent.start();
+  return agent;
+}
+
+export async function replace(
+  cluster: ProcessCluster,
+  label: number,
+  program: string,
+): Promise<void> {
+  const node = cluster.node(label);
+  assert.equal((await node.kill("SIGTERM")).code, 0);
+  node.program = program;
+  await node.start();
+  await cluster.ready();
+}
