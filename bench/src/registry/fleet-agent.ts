@@ -4,6 +4,10 @@ import { FEED_START, type FeedPosition } from "@caucus/registry";
 import { FLEET_RENEW_EVERY_MS, metaOfFacts, nodeNameOf } from "@caucus/registry/internal";
 import type { NodeSecurity } from "@caucus/security";
 
+/** Older than any version of the rights, so a member answers at once. */
+const NO_WAIT = -1;
+const START: FeedPosition = { cluster: undefined, cursor: FEED_START };
+
 export interface FleetAccess {
   readonly seeds: readonly string[];
   readonly security: NodeSecurity | undefined;
@@ -36,9 +40,10 @@ export class FleetAgent {
     this.#reader = new FleetReader(this.#agent);
   }
 
-  /** Reads one page, from which it learns the members. */
-  async connect(): Promise<void> {
-    await this.#reader.read({ cluster: undefined, cursor: FEED_START }, 0, this.#token);
+  /** Reads one page, from which it learns the members. Returns the position after it. */
+  async connect(from: FeedPosition = START): Promise<FeedPosition> {
+    const { cluster, page } = await this.#reader.read(from, NO_WAIT, this.#token);
+    return { cluster, cursor: page.next };
   }
 
   claim(): Promise<number> {
@@ -57,7 +62,7 @@ export class FleetAgent {
 
   /** Loads the whole registry, and then reads its changes. */
   async follow(): Promise<void> {
-    let position: FeedPosition = { cluster: undefined, cursor: FEED_START };
+    let position: FeedPosition = START;
     for (let rightsVersion = 0; !this.#isStopped; ) {
       const answer = await this.#reader
         .read(position, rightsVersion, this.#token)

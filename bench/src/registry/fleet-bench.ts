@@ -6,6 +6,7 @@ import { Agent as TlsAgent } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { tuneCollector } from "@caucus/cli/internal";
 import { type AgentProcess, type Endpoint, metric, RegistryCluster } from "@caucus/cli/testing";
 import { ConsulApi } from "@caucus/e2e/testing";
 import { FLEET_RENEW_EVERY_MS } from "@caucus/registry/internal";
@@ -20,6 +21,7 @@ import { FleetAgent } from "./fleet-agent.ts";
 import { registering, typicalInstance } from "./simulated-agent.ts";
 
 const INSTANCES = 5;
+const STARTING_MAX = 32;
 const REST_MS = 20_000;
 /** Longer than the silence after which an agent is down. */
 const VERDICT_MS = 25_000;
@@ -43,6 +45,7 @@ export async function benchFleet(args: readonly string[]): Promise<void> {
   const sizes = values.agents.split(",").map(Number);
   if (!sizes.every((size) => Number.isInteger(size) && size >= 10 && size <= 14_000))
     throw usageError(`--agents must list integers from 10 to 14000, not "${values.agents}"`);
+  tuneCollector();
   const runs: Figures[] = [];
   for (const size of sizes) runs.push(await measure(size, values.secret));
   const text = (figure = Number.NaN): string => Number(figure.toPrecision(3)).toLocaleString("en");
@@ -89,19 +92,19 @@ async function measure(size: number, hasSecret: boolean): Promise<Figures> {
 /** Each agent gets a session that ends if its node is ever marked down. */
 async function fill({ cluster, consulAt, fleet }: Scene): Promise<void> {
   const member = consulAt(cluster.members.node(1));
-  await eventually("the members take agents", () => fleet[0]?.connect());
-  await inParallel(fleet, (agent) => agent.connect());
-  await inParallel(fleet, async (agent) => {
+  let position = await eventually("the members take agents", () => fleet[0]?.connect());
+  const start = async ([number, agent]: [number, FleetAgent]): Promise<void> => {
+    const { link, name } = agent;
+    position = await agent.connect(position);
     await agent.claim();
-    void sleep(Math.random() * FLEET_RENEW_EVERY_MS).then(() => agent.keepRenewing());
-  });
-  await inParallel([...fleet.entries()], async ([number, { link, name }]) => {
     const instances = Array.from({ length: INSTANCES }, (_, at) =>
       typicalInstance(INSTANCES * number + at),
     );
     await Promise.all(instances.map((each) => link.write(registering(name, each))));
     await member.ok("PUT session/create", { Node: name });
-  });
+    void sleep(Math.random() * FLEET_RENEW_EVERY_MS).then(() => agent.keepRenewing());
+  };
+  await inParallel([...fleet.entries()], start, STARTING_MAX);
 }
 
 async function addRealAgents(

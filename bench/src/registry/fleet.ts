@@ -135,6 +135,7 @@ export class Fleet implements AsyncDisposable {
 export async function inParallel<Item>(
   items: readonly Item[],
   write: (item: Item) => Promise<unknown>,
+  writers: number = WRITERS,
 ): Promise<void> {
   const left = [...items].reverse();
   const writer = async (): Promise<void> => {
@@ -144,7 +145,7 @@ export async function inParallel<Item>(
     }
   };
   try {
-    await Promise.all(Array.from({ length: WRITERS }, writer));
+    await Promise.all(Array.from({ length: writers }, writer));
   } finally {
     left.length = 0;
   }
