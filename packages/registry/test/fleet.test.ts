@@ -12,6 +12,7 @@ import {
   SharedFeed,
   unpacked,
 } from "../src/internal.ts";
+import { LOADS_MAX, LoadSlots } from "../src/member/load-slots.ts";
 import { SmallWorld } from "../testing/small-world.ts";
 
 const NO_GOSSIP = metaOfFacts({ version: "0.6.0" });
@@ -140,4 +141,17 @@ test("V6: when the members are cut off from all agents, those that gossip are no
   for (const name of names) world.cutOff.add(name);
   await world.pass(60_000);
   assert.equal(world.leader.catalog().node("gossiper")?.state, "up");
+});
+
+test("V24: a further load waits until another has ended or stalled, or its own time is over", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const [slots, first] = [new LoadSlots(), {}];
+  const take = (waitMs: number, connection = {}) => slots.take(connection, waitMs, () => {});
+  for (let count = 0; count < LOADS_MAX; count++)
+    assert.ok(await take(1, count === 0 ? first : {}));
+  const waits = [take(100), take(100), take(60_000)];
+  slots.release(first);
+  t.mock.timers.tick(100);
+  t.mock.timers.tick(3_000);
+  assert.deepEqual(await Promise.all(waits), [true, false, true]);
 });

@@ -26,6 +26,8 @@ export class ListedMembers implements MemberSource {
   /** By address. */
   #members: ReadonlyMap<string, Listed>;
   #sighting: Sighting | undefined;
+  /** The addresses whose relays were open for that sighting. */
+  #open = "";
   #heardMs: number = Number.NEGATIVE_INFINITY;
   #returnMs = 0;
 
@@ -62,14 +64,15 @@ export class ListedMembers implements MemberSource {
   }
 
   look(links: MemberLinks): Sighting {
-    for (const link of links.known.values()) tend(link);
+    let heard = "";
+    for (const [address, link] of links.known)
+      if (link.forwarding.size > 0 && tend(link)) heard += ` ${address} `;
     if (this.#cluster !== undefined && performance.now() >= this.#returnMs)
       this.#tryFavourite(links);
-    const isLive = (address: string): boolean => links.known.get(address)?.relay.isHeard === true;
-    const last = this.#sighting;
+    if (this.#sighting !== undefined && heard === this.#open) return this.#sighting;
+    this.#open = heard;
+    const isLive = (address: string): boolean => heard.includes(` ${address} `);
     const addresses = [...this.#members.keys()];
-    if (last && addresses.every((each, at) => last.sight.members[at]?.isLive === isLive(each)))
-      return last;
     const members = [...this.#members].map(([address, each]) => ({
       ...each,
       isLive: isLive(address),
@@ -107,18 +110,24 @@ export class ListedMembers implements MemberSource {
   }
 }
 
-/** Without gossip, only the relay shows that a member has died. So every member with open requests has one. */
-function tend({ forwarding, relay, request }: MemberLink): void {
+/**
+ * Without gossip, only the relay shows that a member has died. So every member with open requests gets
+ * one, and loses them when it is silent. Returns whether the member is heard.
+ */
+function tend({ forwarding, relay, request }: MemberLink): boolean {
+  if (relay.isHeard) {
+    if (forwarding.size === 1) relay.closeIfUnusedFor(UNUSED_MS);
+    return true;
+  }
   const cut = (): void => {
     for (const { socket } of forwarding) socket?.destroy();
   };
   if (relay.isSilent) cut();
-  else if (relay.isHeard) {
-    if (forwarding.size === 1) relay.closeIfUnusedFor(UNUSED_MS);
-  } else if (forwarding.size > 0) {
+  else {
     // A member that refuses connections is stopping, and ends its answers itself.
     void Promise.resolve(relay.get(request)).then((found) => {
       if (found instanceof Error && Object(found).code !== "ECONNREFUSED") cut();
     });
   }
+  return false;
 }

@@ -12,10 +12,11 @@ import { FLEET_FEED } from "./relay-messages.ts";
  * right, and its timeout begins with the connection. All other kinds belong to the registry.
  */
 const TIMEOUTS_MS = { feed: 8_000, renew: 1_000, read: 2_000, write: 6_000, can: 2_000 } as const;
+/** Pings find a dead member sooner. An agent is slow to leave a busy one, because moving costs the others. */
 const FLEET_TIMEOUTS_MS = {
   ...TIMEOUTS_MS,
   feed: FLEET_FEED.waitMsMax + 10_000,
-  renew: 4_000,
+  renew: 8_000,
 } as const;
 /** For so long, an agent without gossip stays with a member that has no leader. A whole fleet would move. */
 const ELECTION_WAIT_MS = 3_000;
@@ -111,8 +112,9 @@ export class MemberCalls {
     const members = this.#pool.members({
       orLost: isAnswering || kind === "feed" || kind === "renew",
     });
-    // The feed asks only the first. When all have failed, each seed must still get its turn.
-    const isSearching = kind === "feed" && this.#pool.listed && members[0]?.hasFailed;
+    // These two ask only the first. When all have failed, each must still get its turn.
+    const isSearching =
+      (kind === "feed" || kind === "renew") && this.#pool.listed && members[0]?.hasFailed;
     return isSearching ? members.slice(Math.floor(Math.random() * members.length)) : members;
   }
 
@@ -130,8 +132,11 @@ export class MemberCalls {
       const outcome = mayHaveWritten ? "unknown" : "not_applied";
       if (why === MOVED || (this.#hasRegistryEnded && kind !== "can"))
         throw this.#pool.noMember([why], outcome);
-      // The position of a read of the feed may be out of date by now.
-      return { kind: "failed", why, outcome, isFinal: mayHaveWritten || kind === "feed" };
+      // The position of a read of the feed may be out of date by now. And a fleet's renewals pause
+      // before the next member, because a slow one would otherwise cause a storm of connections.
+      const isFinal =
+        mayHaveWritten || kind === "feed" || (kind === "renew" && this.#pool.listed !== undefined);
+      return { kind: "failed", why, outcome, isFinal };
     } finally {
       this.#open.delete(exchange);
       if (this.#feeding === exchange) this.#feeding = undefined;

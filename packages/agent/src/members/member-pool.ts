@@ -1,5 +1,6 @@
 import { Agent, type ClientRequest, type RequestOptions, request } from "node:http";
 import { request as requestByTls, Agent as TlsAgent } from "node:https";
+import { createSecureContext, type SecureContext } from "node:tls";
 import { type Address, CaucusError, formatAddress, HostCache, type Logger } from "@caucus/base";
 import { CLUSTER_SERVER_NAME, type NodeSecurity } from "@caucus/security";
 import { AGENT_PROOF_HEADER, agentProofOf } from "@caucus/security/internal";
@@ -203,7 +204,7 @@ export class MemberPool {
     return requestByTls({
       ...options,
       headers: Object.assign(proof, options.headers),
-      ca: this.#security.authorities,
+      ...trustIn(this.#security.authorities),
       servername: CLUSTER_SERVER_NAME,
       rejectUnauthorized: true,
     });
@@ -267,4 +268,12 @@ export class MemberPool {
     this.#links.set(text, link);
     return link;
   }
+}
+
+let trust: { readonly ca: string; readonly secureContext: SecureContext } | undefined;
+
+/** Node would make a new context for each connection, which is a quarter of a handshake's cost. */
+function trustIn(ca: string): NonNullable<typeof trust> {
+  if (trust?.ca !== ca) trust = { ca, secureContext: createSecureContext({ ca }) };
+  return trust;
 }

@@ -1,6 +1,6 @@
 import type { ClientRequest } from "node:http";
 import type { Socket } from "node:net";
-import { GrpcConnection } from "@caucus/grpc/internal";
+import { GrpcConnection, TurnPacer } from "@caucus/grpc/internal";
 import type { NodeSecurity } from "@caucus/security";
 import { RELAY_MESSAGE_BYTES_MAX, RELAY_PATH, RELAY_PROTOCOL } from "./relay-messages.ts";
 import { whenConnected } from "./when-connected.ts";
@@ -107,6 +107,7 @@ export class RelayLink {
         this.#connection = new GrpcConnection(socket.setTimeout(0).setNoDelay(), {
           ...CONNECTION,
           keepAlive: this.#hasGossip ? CONNECTION.keepAlive : PINGS_WITHOUT_GOSSIP,
+          pacer: new TurnPacer(),
           closed: forget,
         });
         this.#drainIfDistrusted();

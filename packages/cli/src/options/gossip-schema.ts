@@ -70,7 +70,10 @@ export const GOSSIP_SCHEMA: OptionSchema<GossipFlags> = {
     GOSSIP_OPTIONS.phiThreshold,
     "The failure detector considers a node dead after a silence of about this many times its mean heartbeat interval.",
   ),
-  deadNodeGraceMs: declared(GOSSIP_OPTIONS.deadNodeGraceMs, "How long to remember a dead node."),
+  deadNodeGraceMs: declared(
+    GOSSIP_OPTIONS.deadNodeGraceMs,
+    "How long to remember a dead node. A cluster's agents and superseded starts are remembered for at most 15 minutes.",
+  ),
   markedForDeletionGraceMs: declared(
     GOSSIP_OPTIONS.markedForDeletionGraceMs,
     "How long to keep the tombstone of a deleted key. A node that was away for longer may miss the deletion. Use the same value on all nodes.",

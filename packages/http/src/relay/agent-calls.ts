@@ -56,10 +56,11 @@ export function fleetFeedCall(config: HttpServerConfig): RelayedRoute {
   return {
     headers: [],
     readBody: undefined,
-    async handle({ caller, query }, reply) {
+    async handle({ caller, query, ticket }, reply) {
       const { cluster, cursor, rights_version, wait } = query as Record<string, string | undefined>;
       const { feed, fleetFeed } = sourceOf(config);
       const page = await fleetFeed.read({
+        connection: ticket.connection,
         cursor: cluster === feed.cluster() ? cursorIn(cursor) : FEED_START,
         rightsVersion: Number(rights_version) || 0,
         waitMs: Math.min(Number(/^\d+/.exec(String(wait)) ?? 0), FLEET_FEED.waitMsMax),

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { STATE_LEVEL } from "@caucus/kv";
-import type { FeedCursor } from "@caucus/kv/registry";
+import { type FeedCursor, readRegistryHead } from "@caucus/kv/registry";
+import { LoadSlots } from "./load-slots.ts";
 import {
   behindTheCopy,
   type FeedingNode,
@@ -9,7 +10,7 @@ import {
   unavailable,
 } from "./member-feed.ts";
 import { packRows } from "./packed-pages.ts";
-import { SharedFeed, type SharedPage } from "./shared-feed.ts";
+import { mustLoad, SharedFeed, type SharedPage } from "./shared-feed.ts";
 
 /** After news, further news gathers for so long for each agent that waits, up to the maximum. */
 const GATHER_MS_PER_AGENT = 0.5;
@@ -20,6 +21,7 @@ const CALL_BYTES: number = 16 * 1_024;
 const FLEET = { client: "fleet", connection: {} } as const;
 
 export interface FleetRead {
+  readonly connection: object;
   readonly cursor: FeedCursor;
   readonly rightsVersion: number;
   readonly waitMs: number;
@@ -30,6 +32,7 @@ export interface FleetRead {
 export class FleetFeed {
   readonly #node: FeedingNode;
   readonly #feed: MemberFeed;
+  readonly #loads = new LoadSlots();
   #shared = new SharedFeed(packRows);
   #cluster = "";
   #openReads = 0;
@@ -43,7 +46,13 @@ export class FleetFeed {
   }
 
   /** @throws CaucusError `unavailable` or `overloaded` */
-  async read({ cursor, onClose, rightsVersion, waitMs }: FleetRead): Promise<SharedPage> {
+  async read({
+    connection,
+    cursor,
+    onClose,
+    rightsVersion,
+    waitMs,
+  }: FleetRead): Promise<SharedPage> {
     const { access, slices } = this.#node;
     this.#feed.cluster();
     // An older leader would mark such an agent down between two of its renewals.
@@ -51,12 +60,19 @@ export class FleetFeed {
       throw unavailable(
         `the cluster is at state level ${access.level}, and agents without gossip need ${STATE_LEVEL.fleets}; see caucus upgrade`,
       );
+    const isNew = mustLoad(cursor, readRegistryHead(access.view().state));
+    // With an empty page, the agent asks again.
+    if (isNew && !(await this.#loads.take(connection, waitMs, onClose)))
+      return { isFirst: false, chunks: [], next: cursor, head: undefined };
     this.#openReads++;
     try {
       await this.#feed.untilNews(cursor, waitMs, rightsVersion, onClose);
       const isLevel = cursor.from === undefined && cursor.index >= this.#told.index;
       if (isLevel) await this.#gathering;
-      return await slices.callFor(FLEET, "long", () => this.#page(cursor));
+      const page = await slices.callFor(FLEET, "long", () => this.#page(cursor));
+      if (page.next.from === undefined) this.#loads.release(connection);
+      else this.#loads.keep(connection);
+      return page;
     } finally {
       this.#openReads--;
     }
@@ -65,7 +81,10 @@ export class FleetFeed {
   #page(cursor: FeedCursor): SharedPage {
     const { access, slices } = this.#node;
     const cluster = this.#feed.cluster();
-    if (cluster !== this.#cluster) this.#shared = new SharedFeed(packRows);
+    if (cluster !== this.#cluster) {
+      this.#shared = new SharedFeed(packRows);
+      this.#told.index = 0;
+    }
     this.#cluster = cluster;
     const page = this.#shared.read(access.view().state, cursor);
     if (page === undefined) throw behindTheCopy();

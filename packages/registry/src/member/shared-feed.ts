@@ -53,7 +53,7 @@ export class SharedFeed {
   read(state: StateReader, given: FeedCursor): SharedPage | undefined {
     const now = readRegistryHead(state);
     if (now.index < Math.max(given.index, given.seenIndex)) return undefined;
-    const isFirst = given.index < now.baseIndex || now.index - given.index > REGISTRY_LIMITS.events;
+    const isFirst = mustLoad(given, now);
     const chunks: Uint8Array[] = [];
     let next = isFirst ? { ...FEED_START, seenIndex: now.index } : given;
     let head: RegistryHead | undefined;
@@ -118,6 +118,11 @@ export class SharedFeed {
 /** The cursor comes from another machine, so no `from` may have the name of the first chunk. */
 function nameOf(from: Uint8Array | undefined): string {
   return from === undefined ? "" : `>${latin1(from)}`;
+}
+
+/** Whether the copy is new, or so far behind that it begins anew. */
+export function mustLoad({ index }: FeedCursor, now: RegistryHead): boolean {
+  return index < now.baseIndex || now.index - index > REGISTRY_LIMITS.events;
 }
 
 function hasAll({ from, index }: FeedCursor, now: RegistryHead): boolean {

@@ -40,6 +40,9 @@ export interface Look {
 
 interface Presence {
   node: RegistryNode;
+  /** What the record says. A look reads no record of a node that renews, since there are thousands. */
+  readonly isUp: boolean;
+  readonly isOfFleet: boolean;
   heardMs: number;
   /** Like `heardMs`, but the end of the brake leaves it as it is. */
   renewedMs: number;
@@ -85,6 +88,8 @@ export class Presences {
     this.#brake(nowMs);
     const commands: (MarkNode | RemoveNode)[] = [];
     for (const presence of this.#known.values()) {
+      if (presence.isUp && presence.isOfFleet && nowMs - presence.heardMs < FLEET_MISSED_MS)
+        continue;
       const command =
         presence.node.state === "down" ? aboutDown(presence, look) : this.#aboutUp(presence, look);
       if (command !== undefined) commands.push(command);
@@ -101,15 +106,23 @@ export class Presences {
       const old = before.get(node.name);
       const isSame = old?.node.session === node.session && old.node.state === node.state;
       const { hasRenewed = false, heardMs = nowMs, renewedMs = nowMs } = isSame ? old : {};
-      this.#known.set(node.name, { node, heardMs, renewedMs, hasRenewed, nextHidingMs: undefined });
+      this.#known.set(node.name, {
+        node,
+        isUp: node.state === "up",
+        isOfFleet: !gossips(node),
+        heardMs,
+        renewedMs,
+        hasRenewed,
+        nextHidingMs: undefined,
+      });
     }
   }
 
   #brake(nowMs: number): void {
-    const up = [...this.#known.values()].filter(({ node }) => node.state === "up");
-    const fleet = up.filter(({ node }) => !gossips(node));
+    const up = [...this.#known.values()].filter(({ isUp }) => isUp);
+    const fleet = up.filter(({ isOfFleet }) => isOfFleet);
     const silent = up.filter(
-      ({ heardMs, node }) => nowMs - heardMs >= MISSED_MS && gossips(node),
+      ({ heardMs, isOfFleet }) => nowMs - heardMs >= MISSED_MS && !isOfFleet,
     ).length;
     const isMost = (silent: number): boolean => silent >= BRAKE_NODES_MIN && 2 * silent > up.length;
     const unheardFor = (ms: number): number =>
