@@ -12,6 +12,15 @@ const OF_AGENTS = /^(this node was started without --id|requests for the cluster
 const ADVICE =
   "read its log; check its --seed, its --agent-token-file, and the network to the members";
 
+export const MEMBERS_UNCHECKED: readonly Finding[] = findingsOf({
+  agents: [
+    warning(
+      "the members are not checked, because only an agent has answered for them",
+      "give --endpoint the address of a member, with https:// if the cluster has a secret",
+    ),
+  ],
+});
+
 export async function judgeAgents(flags: ClientFlags): Promise<readonly Finding[]> {
   // The survey reports the endpoints that don't answer.
   const verdicts = await Promise.all(

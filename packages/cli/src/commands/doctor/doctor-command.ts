@@ -6,7 +6,7 @@ import type { ClientFlags } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { STATUS_SCHEMA } from "../cluster/status-command.ts";
 import { judgeAcls } from "./acl-checks.ts";
-import { judgeAgents } from "./agent-checks.ts";
+import { judgeAgents, MEMBERS_UNCHECKED } from "./agent-checks.ts";
 import { judgeCluster } from "./cluster-checks.ts";
 import { type Finding, findingLines } from "./finding.ts";
 import { surveyCluster } from "./survey.ts";
@@ -65,6 +65,9 @@ async function examine(flags: DoctorFlags, sources: Sources): Promise<readonly F
       },
     );
     if (survey === undefined) return await agents;
+    // An agent on plain HTTP hides members that speak TLS. They must not be reported as lost.
+    if (survey.isIndirect && (await agents).length > 0)
+      return [...(await agents), ...MEMBERS_UNCHECKED];
     return [...judgeCluster(survey), ...(await agents), ...(await judgeAcls(flags, survey))];
   }
   if (endpointSource === "flag")

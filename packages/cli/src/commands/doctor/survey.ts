@@ -38,6 +38,8 @@ export interface Survey {
   readonly nodes: readonly SurveyedNode[];
   /** Addresses of members, and endpoints, where nobody has answered, or somebody else. */
   readonly others: readonly NodeReport[];
+  /** Set if no member has answered at its own address. */
+  readonly isIndirect?: boolean;
   /** The running nodes that are no members. None without the right `gossip:read`. */
   readonly agents?: readonly { readonly id: string; readonly version: string | undefined }[];
 }
@@ -51,10 +53,12 @@ export async function surveyCluster(flags: ClientFlags, isDefault: boolean): Pro
   const cluster = bestView(given.filter(({ view }) => view?.clusterId === id));
   if (cluster === undefined) throw noAnswer(given);
   const members = cluster.members.toSorted((a, b) => a.id - b.id);
+  let isIndirect = true;
   const visits = await Promise.all(
     members.map(async (member) => {
       // A given endpoint may be a load balancer, so it counts only if the member's own address fails.
       const own = await reportOf(client, endpointAt(flags, member.apiAddress), member);
+      isIndirect &&= own.view === undefined;
       const found = [own, ...given].find(({ view }) => view?.node.key === member.key);
       if (found?.view === undefined) return own;
       return { member, view: found.view, ...(await visit(client, found.endpoint, access)) };
@@ -67,6 +71,7 @@ export async function surveyCluster(flags: ClientFlags, isDefault: boolean): Pro
   const known = await client.members().catch(() => []);
   return {
     cluster,
+    isIndirect,
     agents: known.filter(({ role, state }) => role === undefined && state === "live"),
     nodes: visits.filter((one) => "metrics" in one),
     others: [...missed, ...strangers],
