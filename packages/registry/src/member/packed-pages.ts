@@ -1,5 +1,5 @@
 /** The bytes of the feed of an agent that doesn't gossip (docs/wire/relay.md). */
-import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { ByteReader, ByteWriter } from "@caucus/base";
 import { FEED_PAGE, FEED_START, type FeedPage } from "@caucus/kv/registry";
 import type { SharedPage } from "./shared-feed.ts";
@@ -7,10 +7,15 @@ import type { SharedPage } from "./shared-feed.ts";
 /** A chunk ends within 50 rows after 256 KiB. */
 const UNPACKED_BYTES_MAX: number = 8 * 1_024 * 1_024;
 
+/** With lower qualities, as with DEFLATE, the rows of a registry take nearly twice the bytes. */
+const PACKING = {
+  params: { [constants.BROTLI_PARAM_QUALITY]: 5, [constants.BROTLI_PARAM_LGWIN]: 18 },
+};
+
 export function packRows(rows: FeedPage["rows"]): Uint8Array {
   const page = FEED_PAGE.encode({ isFirst: false, rows, next: FEED_START, head: undefined });
   // A copy, because a short result of zlib keeps a buffer of 16 KiB.
-  return new Uint8Array(deflateRawSync(page));
+  return new Uint8Array(brotliCompressSync(page, PACKING));
 }
 
 export function unpacked({ chunks, head, isFirst, next }: SharedPage): FeedPage {
@@ -18,7 +23,8 @@ export function unpacked({ chunks, head, isFirst, next }: SharedPage): FeedPage 
 }
 
 function unpackRows(chunk: Uint8Array): FeedPage["rows"] {
-  return FEED_PAGE.decode(inflateRawSync(chunk, { maxOutputLength: UNPACKED_BYTES_MAX })).rows;
+  return FEED_PAGE.decode(brotliDecompressSync(chunk, { maxOutputLength: UNPACKED_BYTES_MAX }))
+    .rows;
 }
 
 export function encodeSharedPage({ chunks, head, isFirst, next }: SharedPage): Uint8Array {
