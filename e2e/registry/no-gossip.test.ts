@@ -47,6 +47,15 @@ test("V22: with a secret, an agent serves over one connection and no UDP, and is
   );
 
   const { secretFile } = cluster.members;
+  await writeFile(`${secretFile}.token`, token, { mode: 0o600 });
+  const doctor = await runCommand([
+    "doctor",
+    `--endpoint=http://${agent.apiAddress}`,
+    `--token-file=${secretFile}.token`,
+  ]);
+  assert.equal(doctor.code, 0, doctor.out + doctor.err);
+  assert.match(doctor.out, /the members are not checked/);
+
   const secretsOf = async () => Object(await edge.ok("/members")).members.Edge.secret_ids.length;
   assert.equal(await secretsOf(), 1);
   await appendFile(secretFile, `\n${(await runCommand(["secret", "create"])).out}\n`);
@@ -101,9 +110,13 @@ test("V22: without a member, an agent answers from its copy, and then follows it
   const [member, agent] = [cluster.members.node(1), await cluster.addAgent("edge", NO_GOSSIP)];
   const edge = new ConsulApi(agent);
   await eventually("a registration", () => edge.register({ Name: "web" }));
+  await eventually("a renewal", async () => (await metric(agent, "caucus_registry_cut_off")) === 0);
   await member.kill();
   assert.deepEqual(await edge.ids("web?stale"), ["web"]);
   assert.equal((await ask(agent, "/api/kv/k")).status, 503);
+  await eventually("it says so", async () =>
+    /does not reach the leader/.test(JSON.stringify(await edge.ok("/readyz?strict"))),
+  );
   await member.start();
   await eventually("it is in the new cluster", () =>
     new ConsulApi(member).ok("catalog/node/edge").then(Boolean),

@@ -175,7 +175,7 @@ export class MemberCalls {
     const answer = await exchange.overRelay();
     if (answer !== undefined || kind !== "feed") return answer;
     throw new Error(
-      "it takes no agent without gossip: it is stopping, full, no member, or older than 0.6.0",
+      `it does not take this agent: ${exchange.member.relay.whyDeclined ?? "it is stopping, or older than 0.6.0"}`,
     );
   }
 

@@ -142,7 +142,8 @@ export class MemberPool {
       if (this.#isClosed) break;
       const link = this.#linkTo(member.address);
       const nowMs = performance.now();
-      if (link.failedUntilMs <= nowMs) this.#logger.info(`no answer from ${failures.at(-1)}`);
+      const level = this.listed && this.cluster === undefined ? "warn" : "info";
+      if (link.failedUntilMs <= nowMs) this.#logger[level](`no answer from ${failures.at(-1)}`);
       link.failedUntilMs = nowMs + AVOIDED_MS;
       this.#ranked = undefined;
       this.onFailure?.(member);

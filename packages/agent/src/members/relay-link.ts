@@ -24,6 +24,13 @@ const CONNECTION = {
 /** Without gossip, only pings notice a dead member. Renewals come sooner, so a relay in use needs none. */
 const PINGS_WITHOUT_GOSSIP = { intervalMs: 6_000, timeoutMs: 10_000 } as const;
 
+const REFUSALS: Readonly<Record<number, string>> = {
+  400: "it may demand TLS, for which this agent needs --secret-file",
+  404: "it is an agent, or older than 0.5.0",
+  421: "it does not know the host name in --seed; see its --http-hosts",
+  503: "it is stopping, or has no free connection",
+};
+
 /** `declined`: the member serves only HTTP for now. An error says why it could not be reached. */
 export type Relay = GrpcConnection | "declined" | Error;
 
@@ -31,6 +38,8 @@ type Request = (options: { path: string; headers: Record<string, string> }) => C
 
 /** H181: the one gRPC connection to a member. It is opened when a call first needs it. */
 export class RelayLink {
+  /** What the member has answered in place of the last upgrade. */
+  whyDeclined: string | undefined;
   readonly #security: NodeSecurity | undefined;
   readonly #forwarding: Set<ClientRequest>;
   readonly #hasGossip: boolean;
@@ -96,13 +105,17 @@ export class RelayLink {
       sending.once("close", () => clearTimeout(timer)).end();
     });
     return new Promise((resolve) => {
-      sending.on("error", resolve).once("response", () => {
-        this.#declinedUntilMs = performance.now() + DECLINED_MS;
-        resolve("declined");
-        sending.destroy();
-      });
+      sending
+        .on("error", (error) => resolve(withAdvice(error)))
+        .once("response", ({ statusCode = 0 }) => {
+          this.whyDeclined = REFUSALS[statusCode] ?? `it answers with ${statusCode}`;
+          this.#declinedUntilMs = performance.now() + DECLINED_MS;
+          resolve("declined");
+          sending.destroy();
+        });
       sending.once("upgrade", (_answer, socket: Socket, begun) => {
         sending.off("close", forget);
+        this.whyDeclined = undefined;
         if (begun.length > 0) socket.unshift(begun);
         this.#connection = new GrpcConnection(socket.setTimeout(0).setNoDelay(), {
           ...CONNECTION,
@@ -115,4 +128,11 @@ export class RelayLink {
       });
     });
   }
+}
+
+function withAdvice(error: NodeJS.ErrnoException): Error {
+  if (error.code !== "SELF_SIGNED_CERT_IN_CHAIN") return error;
+  return new Error(
+    `its certificate comes from another secret than this agent's (${error.message})`,
+  );
 }

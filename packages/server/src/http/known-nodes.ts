@@ -1,7 +1,7 @@
 import { formatAddress } from "@caucus/base";
 import type { GossipedNode } from "@caucus/node";
 import type { RegistryNode } from "@caucus/registry";
-import { factsOf } from "@caucus/registry/internal";
+import { factsOf, nodeNameOf } from "@caucus/registry/internal";
 import type { ServerConfig } from "../options.ts";
 
 export interface KnownNode extends GossipedNode {
@@ -24,8 +24,15 @@ export function knownNodes({
     return shown.get(node) ?? [];
   });
   // Gossip still remembers an agent that has restarted with --no-gossip.
-  const names = new Set(agents.map(({ id }) => id.node_id));
-  const others = gossip?.members().filter(({ id, isLive }) => isLive || !names.has(id.node_id));
+  const names = new Set(agents.map(({ registryName }) => registryName));
+  const others = gossip
+    ?.members()
+    .filter(
+      ({ id, isLive, label }) =>
+        isLive ||
+        label !== undefined ||
+        !names.has(nodeNameOf(id.node_id, id.gossip_advertise_addr)),
+    );
   return [...(others ?? []), ...agents];
 }
 

@@ -41,7 +41,7 @@ async function survey(flags: ClientFlags): Promise<Survey> {
   for (const { id: node, role, secretIds = [], securityMode: mode, state } of known) {
     if (role !== undefined || state !== "live") continue;
     const secrets = secretIds.map((id) => ({ id, connections: 0 }));
-    if (mode === undefined) silent.push({ node, error: "gossip shows no secret" });
+    if (mode === undefined) silent.push({ node, error: "it announces no secret" });
     else nodes.push({ node, mode, secrets, plain_connections: 0 });
   }
   const asked = members.map(({ apiAddress, id: node }) =>

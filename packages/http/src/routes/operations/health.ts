@@ -13,6 +13,8 @@ import type { TypedApp } from "../../schemas/schema-types.ts";
 
 const OPEN_GOSSIP =
   "because of --gossip-seal, whoever reaches this node over UDP can read and forge gossip";
+const CUT_OFF =
+  "this agent does not reach the leader, so writes fail, and its copy of the registry may be old";
 const SERVES_NOTHING =
   "this agent serves nothing: it has neither a member nor a copy of the registry";
 
@@ -48,6 +50,7 @@ export function registerHealthRoutes(
       reasons: [
         ...reasons,
         ...(forwarder === undefined ? [] : [forwarder.describe()]),
+        ...(forwarder && registry?.isCutOff && registry.sinceContactMs ? [CUT_OFF] : []),
         ...(servesNothing ? [SERVES_NOTHING] : []),
         ...connections.warnings(),
         ...(config.security?.warnings() ?? []),
