@@ -1,7 +1,7 @@
 /** What operators and machines do to a cluster. Each must work beside any other. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
 import { ask, clusterView, type NodeProcess } from "@caucus/cli/testing";
 import { APIS, Connection } from "./apis.ts";
@@ -130,8 +130,13 @@ export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
   },
   backup: backUp,
   async burst(scene, node) {
-    const prefixes = Array.from({ length: 60 }, (_, at) => `old/${10_000 + at}`);
-    await Promise.all(prefixes.map((prefix) => listOld(scene, node, prefix)));
+    const lists: Promise<void>[] = [];
+    // The bystanders share this event loop, which all handshakes in one turn would stop for seconds.
+    for (let at = 0; at < scene.burstRanges; at++) {
+      lists.push(listOld(scene, node, `old/${10_000 + at}`));
+      await setImmediate();
+    }
+    await Promise.all(lists);
   },
   async "long lists"(scene, node) {
     for (let left = 3; left > 0; left--) await listOld(scene, node, "old/");

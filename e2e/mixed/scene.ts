@@ -17,6 +17,8 @@ export interface SetUp {
   /** The keys below `old/`, which a deletion removes, and the size of their values. */
   readonly keys: number;
   readonly valueBytes: number;
+  /** A burst lists so many ranges, each on three to five new connections. */
+  readonly burstRanges: number;
 }
 
 /** A time in which the manual lets requests fail. Only at the nodes that it `breaks` may streams end. */

@@ -41,6 +41,7 @@ export async function runTrial(
     hasSmallDisks: names.includes("full disk"),
     engine: oneOf("rocksdb", "lmdb"),
     ...({ keys, valueBytes } as Pick<SetUp, "keys" | "valueBytes">),
+    burstRanges: 60,
     ...fixed,
   };
   t.diagnostic(JSON.stringify(setUp));
