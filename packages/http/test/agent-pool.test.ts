@@ -75,3 +75,10 @@ test("both kinds of questions about rights count towards one limit", async (t) =
   await settled;
   await assert.rejects(users.rights(), { reason: "no_member" });
 });
+
+test("V19: requests go to a member that has left gossip, once it takes renewals again", async (t) => {
+  const port = await startPretender(t, (_, response) => response.end(ANSWER));
+  const { link, url, users } = await agentOver(t, [gossiped(1, port, "left")]);
+  assert.equal((await fetch(`${url}/api/kv/a`)).status, 503);
+  await eventually("a request is passed on", () => link.renew("edge").then(users.forwarder));
+});

@@ -12,6 +12,7 @@ import {
   SharedFeed,
   unpacked,
 } from "../src/internal.ts";
+import { FleetFeed } from "../src/member/fleet-feed.ts";
 import { LOADS_MAX, LoadSlots } from "../src/member/load-slots.ts";
 import { SmallWorld } from "../testing/small-world.ts";
 
@@ -154,4 +155,10 @@ test("V24: a further load waits until another has ended or stalled, or its own t
   t.mock.timers.tick(100);
   t.mock.timers.tick(3_000);
   assert.deepEqual(await Promise.all(waits), [true, false, true]);
+});
+
+test("V22: below state level 12, a member gives an agent without gossip no page", async () => {
+  const feed = new FleetFeed(Object({ access: { level: 11 } }), Object({ cluster: () => "c" }));
+  const read = { connection: {}, cursor: FEED_START, rightsVersion: 0, waitMs: 0, onClose() {} };
+  await assert.rejects(feed.read(read), /level 11, and agents without gossip need 12/);
 });
