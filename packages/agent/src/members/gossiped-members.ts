@@ -18,6 +18,8 @@ export class GossipedMembers implements MemberSource {
   /** Since when gossip has shown no live member. */
   #unseenMs: number | undefined;
   #isLost = false;
+  /** Lasts until gossip shows a live member, even if one answers before. */
+  #hasWarned = false;
 
   constructor(gossip: MemberGossip, logger: Logger) {
     this.#gossip = gossip;
@@ -42,11 +44,11 @@ export class GossipedMembers implements MemberSource {
       revived.length > 0 && cluster !== undefined ? membersOf(cluster, revived) : undefined;
     if (lost && !this.#isLost)
       this.#logger.warn("gossip shows no live member, so requests for the cluster fail");
-    else if (this.#isLost && isHeard)
-      this.#logger.info(
-        this.#unseenMs === undefined ? "gossip shows a member again" : "a member may answer again",
-      );
+    else if (this.#hasWarned && this.#unseenMs === undefined)
+      this.#logger.info("gossip shows a member again");
+    else if (this.#isLost && isHeard) this.#logger.info("a member may answer again");
     this.#isLost = lost !== undefined;
+    this.#hasWarned = this.#isLost || (this.#hasWarned && this.#unseenMs !== undefined);
     // A member that has left still completes its answers. One that is dead may have lost its network
     // or its power, and nothing would ever end its connections.
     const present = nodes
