@@ -28,7 +28,7 @@ export function jsonCall(
     const isValid = app.validatorCompiler?.({ schema: ofPart ?? {}, method: String(method), url });
     return (value) => {
       if (isValid?.(value) === true) return value;
-      throw invalid(`the ${name} must fit the schema of ${method} ${url} in /openapi.json`);
+      throw invalid(`the ${name} must fit the schema of ${method} ${url} in GET /spec`);
     };
   };
   const [body, query] = [checked("body", schema?.body), checked("query", schema?.querystring)];
