@@ -270,6 +270,14 @@ test("T33: calls in a row share a connection, which is not slowed down, until it
   assert.equal(handshakes.callCount(), 3);
 });
 
+test("T33: calls that overlap cost their handshakes once", async (t) => {
+  const [caller, callee] = [await start(1), await start(2)];
+  const { mock: handshakes } = t.mock.method(caller.security, "connect");
+  const identify = () => caller.calls.identify(callee.member.rpcAddress, WAIT_MS);
+  for (let round = 0; round < 10; round++) await Promise.all([identify(), identify(), identify()]);
+  assert.equal(handshakes.callCount(), 3);
+});
+
 test("nothing of a closed connection stays, though a call was open, and it never connects again", async (t) => {
   const [{ security }, callee] = [await start(1), await start(2)];
   const open = (): number => callee.security.connectionsUnder(SECRET.keyId);

@@ -5,6 +5,8 @@ import { CALLS_AT_ONCE, OWN_CALLS } from "../limits/connection-pacer.ts";
 
 /** Twice the pause between the regular calls of members, which compare their clocks and histories. */
 const IDLE_MS_MAX = 10_000;
+/** For a connection beside which another is idle. The callee has only a few slots for each member. */
+const SPARE_MS_MAX = 2_000;
 /** Only a handshake notices that a certificate has expired. */
 const AGE_MS_MAX = 60_000;
 const CONNECTIONS_MAX = 16;
@@ -30,26 +32,29 @@ export interface CallConnection {
  * T33: keeps one connection to each address for the next call. A new one costs both nodes
  * milliseconds, and a follower calls its leader every second. A plain connection is kept only while
  * its calls are rare, or to an address that is far away.
+ *
+ * With TLS, those of calls that overlapped are kept too. Calls overlap when the leader is slow, and a
+ * handshake for each would make it slower still.
  */
 export class IdleConnections {
-  readonly #idle = new Map<string, { connection: CallConnection; timer: NodeJS.Timeout }>();
+  readonly #idle = new Map<CallConnection, { address: string; timer: NodeJS.Timeout }>();
   #isClosed: boolean = false;
 
   /** The caller owns what it gets. A connection that is old or has broken is not returned. */
   take(address: string): CallConnection | undefined {
-    const idle = this.#idle.get(address);
-    if (idle === undefined) return undefined;
-    this.#idle.delete(address);
-    clearTimeout(idle.timer);
-    const { client, dialedMs } = idle.connection;
-    if (client.isConnected && performance.now() - dialedMs < AGE_MS_MAX) return idle.connection;
-    client.close();
+    for (const connection of this.#connectionsTo(address)) {
+      const { client, dialedMs } = this.#remove(connection);
+      if (client.isConnected && performance.now() - dialedMs < AGE_MS_MAX) return connection;
+      client.close();
+    }
     return undefined;
   }
 
   /** Keeps or closes a connection whose call has succeeded. */
   release(address: string, connection: CallConnection, allowanceMs: number): void {
-    const hasRoom = this.#idle.size < CONNECTIONS_MAX && !this.#idle.has(address);
+    const isSpare = this.#connectionsTo(address).length > 0;
+    const hasRoom =
+      this.#idle.size < CONNECTIONS_MAX && (!isSpare || connection.callee !== undefined);
     connection.calls ??= new TokenBucket(PLAIN_CALLS, () => performance.now());
     const isWorthIt =
       connection.callee !== undefined ||
@@ -59,13 +64,27 @@ export class IdleConnections {
       connection.client.close();
       return;
     }
-    const timer = setTimeout(() => this.take(address)?.client.close(), IDLE_MS_MAX).unref();
-    this.#idle.set(address, { connection, timer });
+    const idleMs = isSpare ? SPARE_MS_MAX : IDLE_MS_MAX;
+    const timer = setTimeout(() => this.#remove(connection).client.close(), idleMs).unref();
+    this.#idle.set(connection, { address, timer });
   }
 
   /** Also closes those that are released later. */
   close(): void {
     this.#isClosed = true;
-    for (const address of this.#idle.keys()) this.take(address)?.client.close();
+    for (const connection of this.#idle.keys()) this.#remove(connection).client.close();
+  }
+
+  /** The last used comes first, so that the others expire once calls no longer overlap. */
+  #connectionsTo(address: string): CallConnection[] {
+    return [...this.#idle.keys()]
+      .filter((each) => this.#idle.get(each)?.address === address)
+      .reverse();
+  }
+
+  #remove(connection: CallConnection): CallConnection {
+    clearTimeout(this.#idle.get(connection)?.timer);
+    this.#idle.delete(connection);
+    return connection;
   }
 }
