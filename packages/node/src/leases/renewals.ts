@@ -16,6 +16,8 @@ const WAITING_MAX = 20_000;
  * repeated without harm.
  */
 const ATTEMPT_MS = 1_000;
+/** A call stays open for so many attempts. Otherwise no answer of a slow leader would ever count. */
+const ATTEMPTS_OPEN_MAX = 4;
 /** The next batch of renewals is sent after this time, even if the last one has no answer yet. */
 const BATCH_TIMEOUT_MS = 200;
 
@@ -36,7 +38,7 @@ interface Waiting {
   readonly deadline: Deadline;
   readonly resolve: (ttlMs: number) => void;
   readonly reject: (error: CaucusError) => void;
-  /** Whether its deadline has passed. */
+  /** Whether it is answered, or its deadline has passed. */
   isOver: boolean;
   /** Why its last attempt has failed. */
   error: CaucusError | undefined;
@@ -122,17 +124,25 @@ export class Renewals {
 
   async #attempt(active: ActiveMember, batch: readonly Waiting[]): Promise<void> {
     const { clock, deadlines } = this.#parts;
+    const attemptMs = stretchedMs(ATTEMPT_MS, active.raft.electionTimeoutMs);
+    let isRepeated = false;
+    const repeat = (): void => {
+      deadlines.drop(overdue);
+      if (isRepeated) return;
+      isRepeated = true;
+      this.#add(
+        this.#again,
+        batch.filter(({ isOver }) => !isOver),
+      );
+    };
+    const overdue = deadlines.add(clock.monotonicMs() + attemptMs, repeat);
     try {
-      const { ttlsMs, undecided } = await this.#ask(active, batch);
+      const { ttlsMs, undecided } = await this.#ask(active, batch, ATTEMPTS_OPEN_MAX * attemptMs);
       const again = new Set(undecided);
       for (const [position, waiting] of batch.entries()) {
         if (!again.has(position))
           this.#settle([waiting], ({ resolve }) => resolve(ttlsMs[position] ?? 0));
       }
-      this.#add(
-        this.#again,
-        batch.filter((_, position) => again.has(position)),
-      );
     } catch (thrown) {
       const error = CaucusError.from(thrown);
       for (const waiting of batch) waiting.error = error;
@@ -140,31 +150,35 @@ export class Renewals {
       await new Promise<void>((resolve) => {
         waitForRetry(active.routing, deadlines, clock, untilMs, () => resolve());
       });
-      this.#add(this.#again, batch);
     }
+    repeat();
   }
 
   #settle(batch: readonly Waiting[], settle: (waiting: Waiting) => void): void {
     for (const waiting of batch) {
       if (waiting.isOver) continue;
+      waiting.isOver = true;
       this.#count--;
       this.#parts.deadlines.drop(waiting.deadline);
       settle(waiting);
     }
   }
 
-  async #ask(active: ActiveMember, batch: readonly Waiting[]): Promise<LeaseTimes> {
+  async #ask(
+    active: ActiveMember,
+    batch: readonly Waiting[],
+    timeoutMs: number,
+  ): Promise<LeaseTimes> {
     const { administration, clock } = this.#parts;
     const { route } = active.routing;
     if (route.kind === "none") throw new CaucusError("no_leader", "no leader is known");
-    const attemptMs = stretchedMs(ATTEMPT_MS, active.raft.electionTimeoutMs);
     if (route.kind === "self") {
       const leases = batch.map(({ lease }) => lease);
-      return active.leases.renewEach(leases, clock.monotonicMs() + attemptMs, (each) =>
+      return active.leases.renewEach(leases, clock.monotonicMs() + timeoutMs, (each) =>
         partialAnswer(this.#parts, each),
       );
     }
     const leases = batch.map(({ lease }) => lease.toString());
-    return administration.askLeader("renew-leases", { leases, canBePartial: true }, attemptMs);
+    return administration.askLeader("renew-leases", { leases, canBePartial: true }, timeoutMs);
   }
 }
