@@ -5,11 +5,15 @@ import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { createSecureContext, type SecureContext } from "node:tls";
 import type { Endpoint } from "@caucus/cli/testing";
 
 export const PREFIX = "by/";
 export const TTL_SECONDS = 60;
 const IDLE_MS = 30_000;
+
+/** A context for each connection of a burst would stop the bystanders, who share this event loop. */
+const contexts = new WeakMap<Endpoint, SecureContext>();
 
 /** One client, with sockets of its own. From a shared pool, a burst would take those of the bystanders. */
 export class Connection {
@@ -19,7 +23,10 @@ export class Connection {
   readonly #signal: AbortSignal;
 
   constructor(node: Endpoint, token: string, signal: AbortSignal) {
-    this.#agent = new (node.tls ? TlsAgent : Agent)({ keepAlive: true, timeout: IDLE_MS });
+    if (node.tls && !contexts.has(node))
+      contexts.set(node, createSecureContext({ ca: node.tls.ca }));
+    const options = { keepAlive: true, timeout: IDLE_MS, secureContext: contexts.get(node) };
+    this.#agent = new (node.tls ? TlsAgent : Agent)(options);
     this.#node = node;
     this.#token = token;
     this.#signal = signal;
@@ -48,7 +55,7 @@ export class Connection {
       "content-type": "application/json",
       ...(this.#token && { authorization: `Bearer ${this.#token}` }),
     };
-    const options = { method, headers, agent: this.#agent, signal: this.#signal, ca: tls?.ca };
+    const options = { method, headers, agent: this.#agent, signal: this.#signal };
     const sent = tls
       ? requestByTls(`https://${apiAddress}${path}`, options)
       : request(`http://${apiAddress}${path}`, options);

@@ -5,6 +5,7 @@ import { type Api, type Connection, PREFIX, TTL_SECONDS } from "./apis.ts";
 import { hadOutage, type Scene } from "./scene.ts";
 
 const PAUSE_MS = 400;
+const LOOPS = 5;
 /** For so long, a renewal or a local read may fail or wait. That is enough for a change of the leader. */
 const HELD_UP_MS_MAX = 5_000;
 
@@ -36,6 +37,10 @@ export class Bystander {
     await eventually(`${name} writes`, () => this.#write());
     const lease = await eventually(`${name} has a lease`, () => api.grant(at));
     await eventually(`${name} has its lock`, () => api.tryLock(at, lease, name));
+    // One socket for each loop below. The rules are for connected clients, and a burst delays handshakes.
+    await eventually(`${name} is connected`, () =>
+      Promise.all(Array.from({ length: LOOPS }, () => api.renew(at, lease))),
+    );
     void this.#watch(revision);
     void this.#repeat(() => this.#write());
     void this.#repeat(() => this.#read());
