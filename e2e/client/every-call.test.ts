@@ -137,7 +137,7 @@ const HONOURED: Readonly<Record<string, RegExp>> = {
   limit: /^(list|listLocks|leases\.(show|list)|services\.history)$/,
   waitMs: /^(lock|elect)$/,
   force: /^(promote|removeMember)$/,
-  from: /^watch$/,
+  from: /^(watch|changes)$/,
 };
 
 test("every call refuses a guard, an expiry or another call's option that it can't honour", async () => {

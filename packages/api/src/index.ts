@@ -34,6 +34,7 @@ export {
   whoamiSchema,
 } from "./auth.ts";
 export { backupSchema, backupStatusSchema } from "./backup.ts";
+export { changesSchema, revisionAtSchema } from "./changes.ts";
 export type { ClusterBody, MemberBody, SummaryBody } from "./cluster.ts";
 export { clusterSchema, explainSchema, rootSchema } from "./cluster.ts";
 export type { ClusterEventBody } from "./events.ts";

@@ -66,6 +66,8 @@ export const CALL_RULES: AllRules = {
     listLocks: ["read", options("after", "limit")],
   },
   history: {
+    changes: ["immediate", _, options("from", "until")],
+    revisionAt: ["read", _, CALL],
     retention: ["read", CALL],
     setRetention: ["write", RETENTION, CALL],
     compact: ["write", _, CALL],

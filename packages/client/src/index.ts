@@ -46,6 +46,7 @@ export type {
   LockPage,
   LockView,
   Retention,
+  RevisionChanges,
   WriteReceipt,
 } from "./answers/state-answers.ts";
 export type { AccessQuestion, QuotaLimits, RoleContent, TokenRequest } from "./auth-calls.ts";

@@ -51,6 +51,7 @@ import { registerEventRoutes } from "./routes/cluster/events.ts";
 import { registerMemberRoutes } from "./routes/cluster/members.ts";
 import { registerReportRoute } from "./routes/cluster/reports.ts";
 import { registerDashboard } from "./routes/dashboard.ts";
+import { registerChangeRoutes } from "./routes/keys/changes.ts";
 import { registerHistoryRoutes } from "./routes/keys/history.ts";
 import { registerKvRoutes } from "./routes/keys/json-keys.ts";
 import { registerKeyList } from "./routes/keys/key-list.ts";
@@ -271,6 +272,7 @@ async function registerRoutes(
   registerLeaseRoutes(typed, context);
   registerKeyList(typed, server);
   registerHistoryRoutes(typed, context);
+  registerChangeRoutes(typed);
   registerClusterRoutes(typed, context);
   registerEventRoutes(typed, context, feed);
   registerMemberRoutes(typed, context);

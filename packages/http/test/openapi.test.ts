@@ -122,6 +122,8 @@ const ROUTES = [
   "PUT /api/kv/{key}",
   "DELETE /api/kv/{key}",
   "POST /api/kv/compact",
+  "GET /api/changes",
+  "GET /api/revision",
   "GET /api/kv/retention",
   "PUT /api/kv/retention",
   "POST /api/membership-policy",

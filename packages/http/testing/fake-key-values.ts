@@ -46,6 +46,10 @@ export function fakeKeyValues(
       requireCluster();
       return state.data.history();
     },
+    async runTask(task, input) {
+      requireCluster();
+      return state.data.runTask(task, input);
+    },
     quotas: () => state.data.quotas(),
     async renewLease(lease) {
       requireCluster();

@@ -15,6 +15,7 @@ export { hasEtcdUsers } from "./core/auth/permissions.ts";
 export { ofAcl } from "./core/auth/required-permission.ts";
 export { roleNameProblem } from "./core/auth/validate-auth.ts";
 export { importCommand } from "./core/backup/imported-state.ts";
+export { isNeededToRead } from "./core/backup/needed-records.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
 export { keysOf, readConsulTxn } from "./core/consul/execute-consul-txn.ts";
 export { lockDelayMsOf, lockDelaysEndMs } from "./core/consul/lock-delays.ts";
@@ -28,7 +29,14 @@ export {
 } from "./core/consul/session-records.ts";
 export { EventIndex, type FoundEvents } from "./core/history/event-index.ts";
 export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
+export { type EventPlace, eventRows, eventsIn } from "./core/history/history.ts";
 export { historyAhead } from "./core/history/history-ahead.ts";
+export { nextChange } from "./core/history/next-change.ts";
+export {
+  type DatedRevision,
+  readLastUndated,
+  revisionsAround,
+} from "./core/history/revision-dates.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { valueBytesOf } from "./core/keys/key-records.ts";
 export { entriesOf, type FoundPage, findPage } from "./core/keys/query.ts";
@@ -107,3 +115,4 @@ export type { GrantVerb } from "./model/rights.ts";
 export type { Tally } from "./model/state-store.ts";
 export { THRESHOLDS, type Thresholds } from "./model/tuning/thresholds.ts";
 export { ACL_RULES } from "./wire/auth-codec.ts";
+export { decodeStamp } from "./wire/record-codec.ts";

@@ -236,7 +236,9 @@ test("K3: a newer format is refused with the number found and the newest known",
       () => decode(Uint8Array.of(14, 0, 0)),
       (error: unknown) => {
         const newest =
-          { command: 13, envelope: 2, counters: 12, record: 3, session: 3, lease: 5 }[name] ?? 1;
+          { command: 13, envelope: 2, events: 2, counters: 12, record: 3, session: 3, lease: 5 }[
+            name
+          ] ?? 1;
         assert.ok(error instanceof NewerFormatError && error instanceof DecodeError, name);
         assert.match(error.message, new RegExp(`format version 14, but .* up to ${newest}$`));
         assert.deepEqual([error.found, error.newest], [14, newest]);

@@ -1,6 +1,12 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
-export { ETCD_USERS, lockDelayMsOf, NEARLY_FULL_RATIO, roleNameProblem } from "@caucus/kv/internal";
+export {
+  ETCD_USERS,
+  lockDelayMsOf,
+  NEARLY_FULL_RATIO,
+  readConsulSession,
+  roleNameProblem,
+} from "@caucus/kv/internal";
 export { type CallerRights, may, rightsOf } from "./api/caller.ts";
 export {
   type ConsulReads,
@@ -14,6 +20,7 @@ export type { RequestTicket } from "./api/kv-service.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
+export { withBackupState } from "./backup/open-backup.ts";
 export {
   type Followed,
   type FollowedSource,
@@ -25,8 +32,10 @@ export { type ReplayedSource, replayStore } from "./import/replay-store.ts";
 export type { KeyChange, SourceRights } from "./import/store-copy.ts";
 export { withoutStragglers } from "./leases/partial-answer.ts";
 export { HASH_HISTORY } from "./readers/hash-history.ts";
+export { type ChangesQuery, FIND_REVISION, LIST_CHANGES } from "./readers/history-changes.ts";
 export { SMALL_PAGE_KEYS } from "./readers/list-pages.ts";
 export { KvStateMachine } from "./replica/kv-state-machine.ts";
+export { readList } from "./replica/state-reads.ts";
 export {
   AGENT_TOKEN_HEADER,
   ASKS_OTHERS_HEADER,
@@ -35,5 +44,6 @@ export {
   RETRY_FOR_HEADER,
   TRY_ANOTHER_HEADER,
 } from "./requests/agent-headers.ts";
+export { runTask } from "./requests/run-task.ts";
 export type { PageEncoding, PageFormat } from "./runtime/page-format.ts";
-export { Readers } from "./runtime/readers.ts";
+export { Readers, runInPlace } from "./runtime/readers.ts";

@@ -62,7 +62,7 @@ import {
   readResult,
   transactResult,
 } from "../src/requests/commands.ts";
-import { Readers } from "../src/runtime/readers.ts";
+import { Readers, type ReadTask, runInPlace } from "../src/runtime/readers.ts";
 import { checkWatch } from "../src/watch/watch-events.ts";
 import { WatchHub } from "../src/watch/watch-hub.ts";
 
@@ -159,6 +159,11 @@ export class MemoryKeyValues implements KeyValues, Leases {
 
   async history(): Promise<HistoryReading> {
     return readHistory(this.#state);
+  }
+
+  /** @internal */
+  async runTask<Input, Result>(task: ReadTask<Input, Result>, input: Input): Promise<Result> {
+    return runInPlace(task, this.#state, input);
   }
 
   async quotas(): Promise<readonly Quota[]> {

@@ -223,6 +223,62 @@ export const readRetention: Read<Retention> = objectOf({
   historyBytes: ["history_bytes", number],
 });
 
+/** The changes of one revision. A large one comes in several of these. */
+export interface RevisionChanges {
+  readonly revision: number;
+  /** The cluster's date, in ms since the epoch. Known from state level 12. */
+  readonly timeMs: number | undefined;
+  /** Known in a cluster with a secret, and shown to callers with cluster:operate. */
+  readonly user: string | undefined;
+  readonly changes: readonly {
+    /** The last two are deletions by the end of a lease. */
+    readonly type: "put" | "delete" | "expired" | "revoked";
+    readonly key: string;
+    /** base64 only if the key is not valid UTF-8. */
+    readonly keyEncoding: "utf-8" | "base64";
+  }[];
+}
+export const readRevisionChanges: Read<RevisionChanges> = objectOf({
+  revision: ["revision", number],
+  timeMs: ["time_ms", optional(number)],
+  user: ["user", optional(text)],
+  changes: [
+    "changes",
+    listOf(
+      objectOf({
+        type: ["type", oneOf("put", "delete", "expired", "revoked")],
+        key: ["key", text],
+        keyEncoding: ["key_encoding", oneOf("utf-8", "base64")],
+      }),
+    ),
+  ],
+});
+
+/** A page of about a thousand changes at most. */
+export interface ChangesAnswer {
+  readonly revisions: readonly RevisionChanges[];
+  /** Pass it on with `next`. */
+  readonly until: number;
+  /** Where the next page begins. Even an empty page can have one. */
+  readonly next: string | undefined;
+}
+export const readChangesAnswer: Read<ChangesAnswer> = objectOf({
+  revisions: ["revisions", listOf(readRevisionChanges)],
+  until: ["until", number],
+  next: ["next", optional(text)],
+});
+
+/** The last revision that was made by then. */
+export interface DatedRevision {
+  readonly revision: number;
+  /** When it was made, in ms since the epoch. */
+  readonly timeMs: number;
+}
+export const readDatedRevision: Read<DatedRevision> = objectOf({
+  revision: ["revision", number],
+  timeMs: ["time_ms", number],
+});
+
 /** The compaction is in force. */
 export interface CompactionReceipt {
   /** Latest revision. */

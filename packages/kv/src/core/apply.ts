@@ -13,9 +13,11 @@ import { NewerFormatError } from "../wire/field-codec.ts";
 import { decodePrincipal } from "../wire/principal-codec.ts";
 import { fingerprint } from "../wire/session-codec.ts";
 import { authorize } from "./auth/authorize.ts";
+import { permissionsOf } from "./auth/permissions.ts";
 import { commandBody, decodeCommand, levelOfCommand, type TaggedCommand } from "./command-codec.ts";
 import type { Executed } from "./command-type.ts";
 import { requiredPermissions, validateCommand, validateSessionTag } from "./commands.ts";
+import { dropDates } from "./history/revision-dates.ts";
 import { describeUnknownLevel, whatHoldsLevel } from "./level-commands.ts";
 import { levelOfPrincipal } from "./newer-content.ts";
 import type { PendingState } from "./pending-state.ts";
@@ -124,6 +126,7 @@ function applyDecoded(
 ): ApplyOutcome | Steps<ApplyOutcome> {
   const { command, session: tag } = tagged;
   const counters = sweepSessions(state, advanceTime(before, stamps));
+  if (counters.dateMs < before.dateMs) dropDates(state, counters);
   const problem =
     validateCommand(command, before.level) ??
     (tag === undefined ? undefined : validateSessionTag(tag, command));
@@ -133,11 +136,8 @@ function applyDecoded(
   }
   // This comes before the session is asked, whose answers are only for those who may still ask.
   const required = requiredPermissions(command, tag);
-  const denial = authorize(
-    { state, auth: counters.auth, dateMs: counters.dateMs },
-    principal,
-    required,
-  );
+  const view = { state, auth: counters.auth, dateMs: counters.dateMs };
+  const denial = authorize(view, principal, required);
   if (denial !== undefined) {
     finish(state, before, counters);
     return { kind: "applied", result: denial };
@@ -160,6 +160,7 @@ function applyDecoded(
     finish(state, before, after);
     return { kind: "applied", result };
   };
+  state.user = (principal && permissionsOf(view, principal)?.user) ?? "";
   const execution = executeWithinSpace(state, counters, { command, principal, required }, stamps);
   return "result" in execution ? conclude(execution) : concludeInSteps(execution, conclude);
 }

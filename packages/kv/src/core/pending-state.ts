@@ -23,6 +23,8 @@ import type { SpaceMeter } from "./space/space-meter.ts";
 export class PendingState implements StateReader {
   /** @internal K150: counts the keys that are deleted here, and in copies of this state. */
   meter: SpaceMeter | undefined;
+  /** @internal K170: who has asked for the command that is being applied; empty if nobody is named. */
+  user: string;
   readonly #base: StateReader;
   #changes: ChangeMap | PackedChanges = new ChangeMap();
   /** What the reader has for the keys of every `prefetch`. */
@@ -40,6 +42,7 @@ export class PendingState implements StateReader {
   constructor(base: StateReader, isHistoryAhead = false) {
     this.#base = base;
     this.meter = base instanceof PendingState ? base.meter : undefined;
+    this.user = base instanceof PendingState ? base.user : "";
     this.#isHistoryAhead = base instanceof PendingState ? base.#isHistoryAhead : isHistoryAhead;
   }
 

@@ -113,6 +113,7 @@ export const LEVELS_KEY: Uint8Array = metaKey("levels");
 export const MEMBERSHIP_KEY: Uint8Array = metaKey("membership");
 export const ORIGINS_KEY: Uint8Array = metaKey("origins");
 export const SPACE_KEY: Uint8Array = metaKey("space");
+export const UNDATED_KEY: Uint8Array = metaKey("undated");
 export const QUOTAS_KEY: Uint8Array = metaKey("quotas");
 export const RETENTION_KEY: Uint8Array = metaKey("retention");
 
@@ -176,6 +177,10 @@ export function largeValueKey(revision: number, key: Uint8Array): Uint8Array {
   writeNumber(stateKey, 1, revision);
   stateKey.set(key, 9);
   return stateKey;
+}
+
+export function userKeyOfLargeValue(stateKey: Uint8Array): Uint8Array {
+  return stateKey.subarray(9);
 }
 
 /** Returns the key of the record that `revision` replaced or deleted. */

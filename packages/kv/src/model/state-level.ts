@@ -65,6 +65,8 @@ export const STATE_LEVEL = {
   diskSpace: 12,
   /** Also 0.6.0: agents that don't gossip (V22), and a larger registry. */
   fleets: 12,
+  /** Also 0.6.0: a revision keeps its date and its user (K170). */
+  datedHistory: 12,
 } as const;
 
 /** The newest state level that this build knows. */

@@ -10,7 +10,7 @@ import {
   withValue,
 } from "../model/record.ts";
 import { CONSUL_FIELDS } from "./consul/consul-codec.ts";
-import { readFormatVersion } from "./field-codec.ts";
+import { readFormatVersion, textField } from "./field-codec.ts";
 
 /** Records stay in the cache of reads, or in a store in memory. */
 const RECORDS = new SlabPool();
@@ -93,7 +93,16 @@ export function decodeStoredRecord(bytes: Uint8Array): StoredRecord {
     : { createRevision, modRevision, version, lease, value, valueBytes, consul, valueRevision };
 }
 
-const EVENTS_FORMAT = 1;
+/** Format 2 has a stamp, and is written from state level 12 on. */
+const EVENTS_FORMAT = 2;
+
+/** When a revision was made, and by whom. 0 and the empty text mean that it is not known. */
+export interface RevisionStamp {
+  readonly dateMs: number;
+  readonly user: string;
+}
+
+const USER = textField();
 
 /** Since state level 10, added to the kind of an event that has a `previousValueRevision`. */
 const NAMES_VALUE = 0x80;
@@ -104,10 +113,14 @@ const KINDS: readonly KeyEvent["kind"][] = ["put", "delete", "expired", "revoked
 /** Grows to the size of the largest part, which is below 100 KiB. */
 const EVENTS_WRITER = new ByteWriter(1_024);
 
-export function encodeEvents({ elapsedMs, events }: EventsPart): Uint8Array {
+export function encodeEvents({ elapsedMs, events }: EventsPart, stamp?: RevisionStamp): Uint8Array {
   const writer = EVENTS_WRITER;
   writer.truncate(0);
-  writer.u8(EVENTS_FORMAT);
+  writer.u8(stamp === undefined ? 1 : EVENTS_FORMAT);
+  if (stamp !== undefined) {
+    writer.varint(stamp.dateMs);
+    USER.write(writer, stamp.user);
+  }
   writer.varint(elapsedMs);
   writer.varint(events.length);
   for (const { kind, key, previousBytes, previousRevision, previousValueRevision } of events) {
@@ -122,8 +135,7 @@ export function encodeEvents({ elapsedMs, events }: EventsPart): Uint8Array {
 
 /** @throws DecodeError, or its subclass NewerFormatError. The keys are views into `bytes`. */
 export function decodeEvents(bytes: Uint8Array): EventsPart {
-  const reader = new ByteReader(bytes);
-  readFormatVersion(reader, "events", EVENTS_FORMAT);
+  const reader = skipStamp(bytes);
   const elapsedMs = reader.varint();
   const count = reader.count(4);
   const events: KeyEvent[] = [];
@@ -144,13 +156,27 @@ export function decodeEvents(bytes: Uint8Array): EventsPart {
   return { elapsedMs, events };
 }
 
+/** Reads only the stamp of encoded events. Throws like {@link decodeEvents}. */
+export function decodeStamp(bytes: Uint8Array): RevisionStamp {
+  const reader = new ByteReader(bytes);
+  if (readFormatVersion(reader, "events", EVENTS_FORMAT) === 1) return { dateMs: 0, user: "" };
+  return { dateMs: reader.varint(), user: USER.read(reader) };
+}
+
+function skipStamp(bytes: Uint8Array): ByteReader {
+  const reader = new ByteReader(bytes);
+  if (readFormatVersion(reader, "events", EVENTS_FORMAT) === 1) return reader;
+  reader.varint();
+  reader.skip(reader.varint());
+  return reader;
+}
+
 /** Tells of the keys that encoded events create (1) or delete (-1), and makes no object for the others. */
 export function visitGrowth(
   bytes: Uint8Array,
   changed: (key: Uint8Array, by: number) => void,
 ): void {
-  const reader = new ByteReader(bytes);
-  readFormatVersion(reader, "events", EVENTS_FORMAT);
+  const reader = skipStamp(bytes);
   reader.varint();
   for (let left = reader.count(4); left > 0; left--) {
     const number = reader.u8();

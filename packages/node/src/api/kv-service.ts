@@ -19,7 +19,7 @@ import type {
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { WorkOwner } from "../runtime/fair-queue.ts";
 import type { PageEncoding } from "../runtime/page-format.ts";
-import type { Readers } from "../runtime/readers.ts";
+import type { Readers, ReadTask } from "../runtime/readers.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
 import type { Leases } from "./lease-service.ts";
 import type { MemberSurvey } from "./member-report.ts";
@@ -355,6 +355,17 @@ export interface KeyValues {
    * `invalid_argument`, `overloaded` if too many watches are open, or `unavailable`.
    */
   watch(request: WatchRequest, sink: WatchSink): KeyWatch;
+  /** @internal Runs a read of many steps behind the read barrier. Only a member has this. */
+  runTask?<Input, Result>(
+    task: ReadTask<Input, Result>,
+    input: Input,
+    options: TaskOptions,
+  ): Promise<Result>;
+}
+
+export interface TaskOptions extends Omit<ReadOptions, "revision"> {
+  /** The keys that the result tells of, which the caller must be allowed to read. */
+  readonly range: KeyRange | undefined;
 }
 
 /**

@@ -7,6 +7,7 @@ import { CaucusError } from "@caucus/base";
 import {
   type Command,
   type CommandResult,
+  currentRevision,
   encodeCommand,
   encodePrincipal,
   type KeyRange,
@@ -45,6 +46,7 @@ import {
   type Readiness,
   type ReadOptions,
   type RemovalRequest,
+  type TaskOptions,
   UNFINISHED,
   type WriteOptions,
   type WriteResult,
@@ -80,6 +82,7 @@ import { MemberConsulReads } from "../requests/member-consul-reads.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "../requests/request-deadline.ts";
 import { expectedResultBytes } from "../requests/result-size.ts";
 import { stretchedMs } from "../runtime/deadlines.ts";
+import type { ReadTask } from "../runtime/readers.ts";
 import { checkWatch } from "../watch/watch-events.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
@@ -216,10 +219,7 @@ export class MemberService implements KvService {
     checkList(range, limit);
     // A list of one present key is as short as a `get`. Each blocking query on a prefix reads two.
     const of = limit === 1 && options.revision === undefined ? "ordinary" : "long";
-    const check = (): void => {
-      this.#require(undefined);
-      options.ticket?.check();
-    };
+    const check = (): void => this.#checkWanted(options);
     const listing = await this.#reads.read(options, of, () =>
       readPage(this.#parts, range, limit, options, check),
     );
@@ -242,6 +242,23 @@ export class MemberService implements KvService {
 
   async history(options: ReadOptions = {}): Promise<HistoryReading> {
     return this.#reads.read(options, "ordinary", () => readHistory(this.#parts.state));
+  }
+
+  runTask<Input, Result>(
+    task: ReadTask<Input, Result>,
+    input: Input,
+    options: TaskOptions,
+  ): Promise<Result> {
+    const { readers, state } = this.#parts;
+    const check = (): void => this.#checkWanted(options);
+    return this.#reads.read(options, "long", () =>
+      readers.run(task, input, { state, revision: currentRevision(state), check }),
+    );
+  }
+
+  #checkWanted({ ticket }: ReadOptions): void {
+    this.#require(undefined);
+    ticket?.check();
   }
 
   async quotas(options: ReadOptions = {}): Promise<readonly Quota[]> {

@@ -42,6 +42,7 @@ import type {
   ListOptions,
   ListView,
   ReadOptions,
+  TaskOptions,
   WriteOptions,
   WriteResult,
 } from "../api/kv-service.ts";
@@ -60,6 +61,8 @@ import {
   overheadBytes,
   transactResult,
 } from "../requests/commands.ts";
+import { runTask } from "../requests/run-task.ts";
+import type { ReadTask } from "../runtime/readers.ts";
 import type { AccessControl } from "./access-control.ts";
 import { checkedConsulReads } from "./checked-consul-reads.ts";
 import { standingOf } from "./standing.ts";
@@ -167,6 +170,17 @@ export class CheckedService implements KeyValues, Leases {
 
   history(options: ReadOptions = {}): Promise<HistoryReading> {
     return this.#read([], () => this.#service.history(options));
+  }
+
+  /** @internal */
+  runTask<Input, Result>(
+    task: ReadTask<Input, Result>,
+    input: Input,
+    options: TaskOptions,
+  ): Promise<Result> {
+    return this.#read(options.range ? [onKeys("read", options.range)] : [], () =>
+      runTask(this.#service, task, input, this.#recent(options)),
+    );
   }
 
   /** Those who set quotas see them too. A token of Consul sees those on prefixes that it may read. */

@@ -106,3 +106,15 @@ export class Readers {
 export function refuseIfStopping(signal: AbortSignal): void {
   if (signal.aborted) throw new CaucusError("unavailable", "it is stopping");
 }
+
+/** Takes all steps at once, where nothing else waits for the event loop. */
+export function runInPlace<Input, Result>(
+  task: ReadTask<Input, Result>,
+  state: StateReader,
+  input: Input,
+): Result {
+  for (const steps = task.run(state, input); ; ) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}

@@ -35,7 +35,12 @@ export function watchOf(fields: WatchFields): WatchRequest {
 }
 
 /** All keys if none are named. */
-export function selectedRange({ from, key, prefix, to }: WatchFields): KeyRange {
+export function selectedRange({
+  from,
+  key,
+  prefix,
+  to,
+}: Pick<WatchFields, "from" | "key" | "prefix" | "to">): KeyRange {
   const ways = [key, prefix, from ?? to].filter((way) => way !== undefined);
   if (ways.length > 1) throw invalid("give only one of key, prefix, and from with to");
   if (key !== undefined) {

@@ -18,6 +18,7 @@ import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readQuotas } from "../auth/quota-records.ts";
 import { readConsulHead } from "../consul/session-records.ts";
 import { readRetention } from "../history/retention.ts";
+import { readLastUndated } from "../history/revision-dates.ts";
 import { readMembershipPolicy } from "../membership-commands.ts";
 import { checkRegistryRecord } from "../registry/registry-records.ts";
 import { readSpaceUse } from "../space/within-space.ts";
@@ -64,6 +65,7 @@ function decodeMeta(value: Uint8Array, key: Uint8Array): unknown {
     readAppliedPosition,
     readConsulHead,
     readCounters,
+    readLastUndated,
     readMembershipPolicy,
     readOrigins,
     readQuotas,

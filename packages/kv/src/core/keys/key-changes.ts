@@ -290,7 +290,10 @@ export class KeyChanges {
   }
 
   #writeEvents(): void {
-    const bytes = encodeEvents({ elapsedMs: this.#counters.elapsedMs, events: this.#events });
+    const { dateMs, elapsedMs, level } = this.#counters;
+    const stamp =
+      level >= STATE_LEVEL.datedHistory ? { dateMs, user: this.#state.user } : undefined;
+    const bytes = encodeEvents({ elapsedMs, events: this.#events }, stamp);
     this.#state.put(eventsKey(this.#revision, this.#parts++), bytes);
     this.#historyBytes += bytes.length;
     this.#events = [];

@@ -1,0 +1,70 @@
+/** The routes that tell when keys were changed, and by whom. */
+import { changesSchema, revisionAtSchema } from "@caucus/api";
+import { toHave } from "@caucus/node";
+import {
+  type ChangesQuery,
+  FIND_REVISION,
+  LIST_CHANGES,
+  may,
+  runTask,
+} from "@caucus/node/internal";
+import { invalid, quote, revisionOf } from "@caucus/server/internal/http";
+import { timeoutOf } from "../../schemas/request-options.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+import { selectedRange } from "../watch/watch-input.ts";
+import { textOrBase64 } from "./record-json.ts";
+
+export function registerChangeRoutes(app: TypedApp): void {
+  app.get(
+    "/api/changes",
+    { access: "credential", schema: changesSchema },
+    async ({ caller, query, ticket }) => {
+      const range = selectedRange(query);
+      const asked = {
+        range,
+        from: startOf(query.revision),
+        until: revisionOf(query.until, "until"),
+      };
+      const options = { range, ticket, timeoutMs: timeoutOf(query.timeout_ms) };
+      const { next, revisions, until } = await runTask(
+        caller.keyValues,
+        LIST_CHANGES,
+        asked,
+        options,
+      );
+      const seesUsers = may(caller, toHave("cluster:operate"));
+      return {
+        revisions: revisions.map(({ changes, dateMs, revision, user }) => ({
+          revision,
+          time_ms: dateMs || null,
+          user: (seesUsers && user) || null,
+          changes: changes.map(({ key, kind }) => {
+            const { encoding, value } = textOrBase64(key);
+            return { type: kind, key: value, key_encoding: encoding };
+          }),
+        })),
+        until,
+        next: next ? `${next.revision}.${next.part}` : null,
+      };
+    },
+  );
+  app.get(
+    "/api/revision",
+    { access: "credential", schema: revisionAtSchema },
+    async ({ caller, query, ticket }) => {
+      if (!/^\d{1,15}$/.test(query.time_ms))
+        throw invalid(
+          `time_ms must be milliseconds since 1970, of up to 15 digits, not ${quote(query.time_ms)}`,
+        );
+      const options = { range: undefined, ticket, timeoutMs: timeoutOf(query.timeout_ms) };
+      const found = await runTask(caller.keyValues, FIND_REVISION, Number(query.time_ms), options);
+      return { revision: found.revision, time_ms: found.dateMs };
+    },
+  );
+}
+
+function startOf(text: string | undefined): ChangesQuery["from"] {
+  const [, whole = text, part = 0] = /^(\d+)\.(\d{1,9})$/.exec(text ?? "") ?? [];
+  const revision = revisionOf(whole);
+  return revision === undefined ? undefined : { revision, part: Number(part) };
+}
