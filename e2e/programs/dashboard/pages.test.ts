@@ -109,6 +109,8 @@ async function editsKeys() {
   await ui.click("button", "Delete");
   await ui.shows(/This key does not exist/);
   assert.equal(await client.get("edit/k"), undefined);
+  await ui.page.reload();
+  await ui.shows(/Deleted at revision [\d,]+ · .*\d\d:\d\d:\d\d.*Version 5/s);
   await ui.click("button", "Put back…");
   await ui.click("button", "Put back");
   await ui.shows(/Version\s+1/, ".facts");

@@ -8,12 +8,13 @@ export type Outcome =
   /** `theirs` is undefined if the key has been deleted. */
   | { readonly kind: "conflict"; readonly theirs: Version | undefined };
 
-/** An undefined value deletes. A key keeps its lease, its flags and its holder. */
+/** An undefined value deletes. A key keeps its lease and its holder, and by default its flags. */
 export async function replace(
   client: Client,
   key: string,
   seen: Version | undefined,
   value: Uint8Array | undefined,
+  flags: string | undefined = seen?.flags,
 ): Promise<Outcome> {
   const keys = client.bytes();
   const put = (bytes: Uint8Array) =>
@@ -23,7 +24,7 @@ export async function replace(
       value: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join("")),
       encoding: "base64",
       ...(seen?.lease !== undefined && { lease: seen.lease }),
-      ...(seen?.flags !== undefined && { flags: seen.flags }),
+      ...(flags !== undefined && flags !== "0" && { flags }),
     }) as const;
   const { succeeded } = await keys
     .transaction({ success: [value === undefined ? { op: "delete", key } : put(value)] })

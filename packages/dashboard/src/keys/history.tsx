@@ -1,12 +1,13 @@
 /** The versions of a key, newest first, each with what it has changed. */
-import type { Client } from "@caucus/client";
+import type { Client, RevisionChanges } from "@caucus/client";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { Hint, Show } from "../parts/blocks.tsx";
 import { Confirm } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
 import { every, useLive } from "../parts/use-live.ts";
-import { number, size } from "../parts/words.ts";
+import { visible } from "../parts/visible.tsx";
+import { moment, number, size } from "../parts/words.ts";
 import { requireReplaced, type Version } from "./guarded-writes.ts";
 import { Difference, Value } from "./value.tsx";
 
@@ -49,6 +50,7 @@ export function History({ current, mayWrite, name, newest }: HistoryProps): VNod
                 <h3>Version {number(version.version)}</h3>
                 <span class="faint">
                   revision {number(version.modRevision)} · {size(version.value.length)}
+                  <MadeBy name={name} revision={version.modRevision} />
                   {version.modRevision === current?.modRevision && " · current"}
                 </span>
                 {mayWrite && version.modRevision !== current?.modRevision && (
@@ -75,6 +77,59 @@ export function History({ current, mayWrite, name, newest }: HistoryProps): VNod
   );
 }
 
+/** The last version of a key that does not exist, as long as the history has its deletion. */
+export function DeletedHistory({
+  mayWrite,
+  name,
+}: Pick<HistoryProps, "mayWrite" | "name">): VNode | null {
+  const { client } = useSession();
+  const load = async (signal: AbortSignal): Promise<Deletion> => {
+    const change = await lastOf(client.changes({ key: name }, { signal }));
+    return {
+      change,
+      last: change && (await client.bytes().get(name, { revision: change.revision - 1, signal })),
+    };
+  };
+  const { change, last } = useLive(load, every(ONCE_MS), [name]).value ?? {};
+  if (change === undefined || last === undefined) return null;
+  return (
+    <>
+      <Hint>
+        Deleted at revision {number(change.revision)}
+        <MadeBy name={name} revision={change.revision} />
+      </Hint>
+      <History name={name} newest={last} current={undefined} mayWrite={mayWrite} />
+    </>
+  );
+}
+
+interface Deletion {
+  readonly change: RevisionChanges | undefined;
+  readonly last: Version | undefined;
+}
+
+/** The time and the user of a change. Shows nothing if they are compacted, or the member is older. */
+function MadeBy({ name, revision }: { readonly name: string; readonly revision: number }): VNode {
+  const { client } = useSession();
+  const load = async (signal: AbortSignal): Promise<Partial<RevisionChanges>> =>
+    (await lastOf(client.changes({ key: name }, { from: revision, until: revision, signal })).catch(
+      () => undefined,
+    )) ?? {};
+  const { timeMs, user } = useLive(load, every(ONCE_MS), [name, revision]).value ?? {};
+  return (
+    <>
+      {timeMs !== undefined && ` · ${moment(timeMs)}`}
+      {user !== undefined && <> · by {visible(user)}</>}
+    </>
+  );
+}
+
+async function lastOf<Item>(items: AsyncIterable<Item>): Promise<Item | undefined> {
+  let last: Item | undefined;
+  for await (const item of items) last = item;
+  return last;
+}
+
 function Change({
   before,
   version,
@@ -95,7 +150,7 @@ function PutBack({ current, name, old, onDone }: PutBackProps): VNode {
   const { client } = useSession();
   const [seen, setSeen] = useState(current);
   const act = async (): Promise<void> => {
-    await requireReplaced(client, name, seen, old.value);
+    await requireReplaced(client, name, seen, old.value, old.flags ?? "0");
     onDone((await client.bytes().get(name)) ?? old);
   };
   return (
@@ -106,6 +161,11 @@ function PutBack({ current, name, old, onDone }: PutBackProps): VNode {
       act={act}
     >
       <p>Its value is written as a new version, unless the key changes meanwhile.</p>
+      {seen?.lease === undefined && old.lease !== undefined && (
+        <p class="notice warn">
+          That version had a lease. The new one has none, and does not expire.
+        </p>
+      )}
       <Change before={seen} version={old} />
     </Confirm>
   );

@@ -10,7 +10,7 @@ import { visible } from "../parts/visible.tsx";
 import { number, size } from "../parts/words.ts";
 import { Editor } from "./editor.tsx";
 import { requireReplaced, type Version } from "./guarded-writes.ts";
-import { History } from "./history.tsx";
+import { DeletedHistory, History } from "./history.tsx";
 import { useKey } from "./use-key.ts";
 import { Value } from "./value.tsx";
 import { bestForm, FORMS } from "./value-forms.ts";
@@ -72,7 +72,11 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
           return (
             <>
               <Hint>This key does not exist. It appears here when it is written.</Hint>
-              {last && <History name={key} newest={last} current={undefined} mayWrite={mayWrite} />}
+              {last ? (
+                <History name={key} newest={last} current={undefined} mayWrite={mayWrite} />
+              ) : (
+                <DeletedHistory name={key} mayWrite={mayWrite} />
+              )}
             </>
           );
         }}
@@ -133,7 +137,7 @@ function Delete({ current, name }: { readonly name: string; readonly current: Ve
     >
       <p>
         <code>{visible(name)}</code> is deleted, unless it has changed since revision{" "}
-        {number(seen.modRevision)}. You can put it back until you leave this view.
+        {number(seen.modRevision)}. You can put it back while the history is kept.
       </p>
       {seen.holder !== undefined && (
         <p class="notice warn">A session holds it, and loses that lock.</p>
