@@ -123,6 +123,31 @@ async function listOld(scene: Scene, node: NodeProcess, prefix: string): Promise
   await Promise.all(lists);
 }
 
+/** Deletes keys of its own, and reverts that in several transactions. */
+async function revert({ backupFile, cluster }: Scene, node: NodeProcess): Promise<void> {
+  const write = (success: readonly object[]) =>
+    retried("the keys to revert are changed", async () => {
+      const { body } = await ask(node, "/api/txn", { json: { success } });
+      return Object(body).succeeded ? Object(body).revision : assert.fail(JSON.stringify(body));
+    });
+  for (let outcome = "compacted"; outcome === "compacted"; ) {
+    const to = await write(
+      Array.from({ length: 600 }, (_, n) => ({ op: "put", key: `undo/${n}`, value: "1" })),
+    );
+    await write([{ op: "delete", prefix: "undo/" }]);
+    outcome = await retried("the revert is made or resumed", () =>
+      cluster
+        .caucus("kv", "revert", "undo/", `--to=${to}`, `--plan-dir=${backupFile}.plans`, "--yes")
+        .catch((thrown) =>
+          /is compacted/.test(`${thrown}`) ? "compacted" : Promise.reject(thrown),
+        ),
+    );
+  }
+  await retried("all keys are back", async () =>
+    assert.equal(Object((await ask(node, "/api/kv?prefix=undo/&count_only=true")).body).count, 600),
+  );
+}
+
 export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
   deletion: deleteOld,
   async compaction(_scene, node) {
@@ -183,4 +208,5 @@ export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
         await sleep(300);
       }
     }),
+  revert,
 };

@@ -14,9 +14,9 @@ import { backUp, DISTURBANCES, fill, revisionAt } from "./disturbances.ts";
 import { type Scene, type SetUp, startScene } from "./scene.ts";
 
 /** Two or three different ones. The first takes turns, so that a few seeds in a row have them all. */
-export function chooseDisturbances(seed: number): string[] {
+export function chooseDisturbances(seed: number, among: readonly string[]): string[] {
   const rng = createSeededRng(seed);
-  const left = Object.keys(DISTURBANCES);
+  const left = [...among];
   const chosen = left.splice(seed % left.length, 1);
   for (let more = 1 + nextInteger(rng, 2); more > 0; more--)
     chosen.push(...left.splice(nextInteger(rng, left.length), 1));

@@ -1,15 +1,18 @@
 import assert from "node:assert/strict";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { shell, startExample } from "../example.ts";
 import { START_MS_MAX, withPrograms } from "../stage.ts";
+import { clientOf } from "./kubernetes-client.ts";
 
 test(
-  "Kubernetes makes the pods of a deployment, and deletes them with it",
+  "Kubernetes makes the pods of a deployment, and sees reverted ConfigMaps come back",
   withPrograms(
     ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "openssl", "curl"],
     async (stage) => {
-      const { lines } = await startExample(stage, "kubernetes");
+      const { lines, portBase } = await startExample(stage, "kubernetes");
       const [configure = "", create = "", getPods = "", listKeys = ""] = lines;
       const kubectl = (line: string) => shell(configure, `KUBECACHEDIR="${stage.folder}" ${line}`);
       const hasPods = (count: number) =>
@@ -25,6 +28,74 @@ test(
       await hasPods(3);
       await kubectl("kubectl delete deployment web");
       await hasPods(0);
+      await undoesMistakes(stage.folder, portBase, kubectl);
     },
   ),
 );
+
+const MAPS = "/api/v1/namespaces/default/configmaps";
+const PREFIX = "/registry/configmaps/default/map-";
+
+async function undoesMistakes(
+  folder: string,
+  portBase: number,
+  kubectl: (line: string) => Promise<string>,
+) {
+  const ask = clientOf(folder, portBase + 6);
+  const caucus = (line: string) =>
+    shell(
+      `XDG_STATE_HOME="${folder}" npx caucus ${line} --endpoint 127.0.0.1:${portBase} --timeout-ms 60000 2>&1`,
+    );
+  for (let first = 0; first < 1_020; first += 20) {
+    const labels = { fate: first < 1_000 ? "deleted" : "overwritten", state: "good" };
+    const create = async (n: number) =>
+      text(await ask(MAPS, { metadata: { name: `map-${n}`, labels }, data: { n: `${n}` } }));
+    await Promise.all(Array.from({ length: 20 }, (_, n) => create(first + n)));
+  }
+  // The client of one watch, which stays open throughout.
+  const good = new Set<string>();
+  const input = await ask(`${MAPS}?watch=1&labelSelector=fate`);
+  createInterface({ input })
+    .on("error", () => {})
+    .on("line", (line) => {
+      const {
+        object: { data, metadata },
+        type,
+      } = JSON.parse(line);
+      if (type !== "DELETED" && metadata.labels?.state === "good") good.add(data.n);
+      else good.delete(data?.n);
+    });
+  const watchSees = (count: number) =>
+    eventually(`the watch shows ${count}`, () => assert.equal(good.size, count), START_MS_MAX);
+  const overwrite = () =>
+    kubectl("kubectl label configmaps -l fate=overwritten state=bad --overwrite");
+  await watchSees(1_020);
+  const time = new Date(
+    JSON.parse(
+      await caucus(`kv changes ${PREFIX} --json`).then((all) => `${all.trim().split("\n").at(-1)}`),
+    ).time_ms,
+  ).toISOString();
+  const revert = async (more: string) => {
+    await watchSees(0);
+    assert.match(
+      await caucus(`kv revert ${PREFIX} --to ${time} --yes ${more}`),
+      /create 1000, overwrite 20, delete 0/,
+    );
+    await watchSees(1_020);
+    assert.equal(
+      JSON.parse(await text(await ask(`${MAPS}?labelSelector=state=good`))).items.length,
+      1_020,
+    );
+  };
+  const spoil = async () => {
+    await overwrite();
+    await kubectl(`kubectl delete --raw "${MAPS}?labelSelector=fate=deleted" >/dev/null`);
+  };
+  await spoil();
+  await revert("");
+  await spoil();
+  await caucus(`backup "${folder}/backup"`);
+  await caucus("kv compact now");
+  await revert(`--backup "${folder}/backup"`);
+  input.destroy();
+}

@@ -3,8 +3,6 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import type { IncomingMessage } from "node:http";
-import { request } from "node:https";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
@@ -12,6 +10,7 @@ import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { START_MS_MAX, stop, withPrograms } from "../stage.ts";
 import { startEtcdPort } from "./etcd-port.ts";
+import { clientOf } from "./kubernetes-client.ts";
 
 const CONTROL_PLANE = join(import.meta.dirname, "../../../../examples/kubernetes/control-plane.sh");
 const PROGRAMS = [
@@ -24,26 +23,6 @@ const PROGRAMS = [
 const SECRETS = 10_000;
 const PATH = "/api/v1/namespaces/default/secrets";
 const ONLY_METADATA = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
-
-function clientOf(folder: string, port: number) {
-  return async (
-    path: string,
-    body?: object,
-    accept = "application/json",
-  ): Promise<IncomingMessage> => {
-    const token = readFileSync(join(folder, "token"), "utf8").trim();
-    const sending = request(`https://127.0.0.1:${port}${path}`, {
-      method: body === undefined ? "GET" : "POST",
-      ca: readFileSync(join(folder, "api.crt")),
-      headers: { accept, authorization: `Bearer ${token}`, "content-type": "application/json" },
-    });
-    const [answer] = (await once(sending.end(JSON.stringify(body)), "response")) as [
-      IncomingMessage,
-    ];
-    if (Number(answer.statusCode) >= 300) assert.fail(await text(answer));
-    return answer;
-  };
-}
 
 test("E40: Kubernetes starts on 10,000 Secrets of 100 kB, and lists and watches them", (t) =>
   withPrograms(PROGRAMS, async (stage) => {

@@ -1,8 +1,11 @@
 /** What must hold for every command that talks to a cluster, taken from the table of commands. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { CLIENT_SCHEMA } from "../src/commands/client/client-schema.ts";
@@ -20,6 +23,9 @@ const FORMS: Readonly<Record<string, readonly string[]>> = {
   "kv put": ["a 1", "a 1 --ttl 1h"],
   "kv delete": ["a", "a --prefix"],
   "kv history": ["a"],
+  "kv changes": ["b"],
+  "kv diff": ["b --since 1"],
+  "kv revert": ["b --to 1 --yes"],
   "kv txn": ['{"success":[{"op":"delete","key":"a"}]}'],
   "kv compact": ["1"],
   "kv retention": ["", "--bytes-max 1"],
@@ -91,7 +97,9 @@ function withRecorder(
         .end(await answer.text());
     }).listen(0, "127.0.0.1");
     await once(server, "listening");
+    const XDG_STATE_HOME = mkdtempSync(join(tmpdir(), "caucus-state-"));
     const own = {
+      XDG_STATE_HOME,
       CAUCUS_ENDPOINT: `127.0.0.1:${(server.address() as AddressInfo).port}`,
       HOME: "/dev/null",
     };
@@ -109,7 +117,10 @@ function withRecorder(
         "endpoint" in schema && !ELSEWHERE.some((words) => `${name} `.startsWith(`${words} `)),
     );
     assert.ok(commands.length > 40);
-    await body(run, commands).finally(() => server.close().closeAllConnections());
+    await body(run, commands).finally(() => {
+      server.close().closeAllConnections();
+      rmSync(XDG_STATE_HOME, { recursive: true });
+    });
   });
 }
 
@@ -136,9 +147,9 @@ test("with a stale fence, every command that would change something exits with 1
       const unfenced = fenced.requests.filter(
         (one) => isChange(one) && !one.includes("lock=job&token=5"),
       );
-      // An import writes within a session of its own.
+      // An import and a revert write within a session of their own.
       assert.deepEqual(
-        unfenced.filter((one) => !(line.startsWith("import") && one.includes("/sessions"))),
+        unfenced.filter((one) => !(/^(import|kv revert)/.test(line) && one.includes("/sessions"))),
         [],
         line,
       );
@@ -149,6 +160,7 @@ function sampleOf(field: string, spec: OptionSpec): string {
   if (spec.type === "flag") return "";
   if (spec.type === "choice")
     return spec.choices.find((one) => one !== spec.default && one !== "ndjson") ?? "";
+  if (field === "planDir") return "/dev/null";
   return field === "ttl" ? "2h" : field === "after" ? "a" : "2";
 }
 

@@ -2,7 +2,7 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { addAbortSignal, type Readable } from "node:stream";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, decodeText } from "@caucus/base";
 import type { CommandContext } from "../../framework/command/command.ts";
 import { EXIT_CODES, ExitError } from "../../framework/command/exit-codes.ts";
 import { createProgressBar, withProgress } from "../../framework/progress-bar.ts";
@@ -10,6 +10,7 @@ import { watchStopSignals } from "../../framework/stop-signal.ts";
 
 /** Each read is a trip to the thread pool, so it should bring several frames. */
 const READ_BYTES: number = 512 * 1_024;
+const LINE_LENGTH_MAX = 1_000;
 
 /** A signal fails `work`, which can clean up first. */
 export async function interruptible<Result>(
@@ -23,7 +24,9 @@ export async function interruptible<Result>(
   try {
     return await work(stopping.signal);
   } catch (thrown) {
-    stopping.signal.throwIfAborted();
+    // Work that has saved a part says so itself.
+    if (!(thrown instanceof ExitError && thrown.exit === "interrupted"))
+      stopping.signal.throwIfAborted();
     throw thrown;
   } finally {
     stop.dispose();
@@ -63,5 +66,19 @@ export async function* bytesOf(
       `${file} can't be read: ${CaucusError.from(thrown).message}`,
       thrown,
     );
+  }
+}
+
+/** The answer to a question. */
+export async function firstLine(source: AsyncIterable<Uint8Array>): Promise<string | undefined> {
+  let read = Buffer.alloc(0);
+  for await (const bytes of source) {
+    read = Buffer.concat([read, bytes]);
+    if (read.includes("\n") || read.length > LINE_LENGTH_MAX) break;
+  }
+  try {
+    return decodeText(read).split("\n")[0]?.trim();
+  } catch {
+    return undefined;
   }
 }

@@ -1,17 +1,16 @@
 /** `caucus recover --unsafe`: says what may be lost, and goes on only if that is typed. */
 import { connect } from "node:net";
 import { resolve } from "node:path";
-import { decodeText, parseAddress, printable } from "@caucus/base";
+import { parseAddress, printable } from "@caucus/base";
 import { type Member, recoverCluster, type Survivor } from "@caucus/node";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import { dateText } from "../auth/auth-text.ts";
 import { newClusterText } from "./backup-text.ts";
-import { bytesOf, interruptible } from "./interruptible.ts";
+import { bytesOf, firstLine, interruptible } from "./interruptible.ts";
 import { directoryFailed, REVOKE_TOKENS } from "./restore-command.ts";
 
 const CONSENT = "acknowledged writes may be lost";
-const LINE_LENGTH_MAX = 1_000;
 const PROBE_MS = 1_000;
 
 interface RecoverFlags {
@@ -102,17 +101,4 @@ async function isListening(text: string): Promise<boolean> {
   return new Promise<boolean>((resolve) => {
     socket.on("connect", () => resolve(true)).on("error", () => resolve(false));
   }).finally(() => socket.destroy());
-}
-
-async function firstLine(source: AsyncIterable<Uint8Array>): Promise<string | undefined> {
-  let read = Buffer.alloc(0);
-  for await (const bytes of source) {
-    read = Buffer.concat([read, bytes]);
-    if (read.includes("\n") || read.length > LINE_LENGTH_MAX) break;
-  }
-  try {
-    return decodeText(read).split("\n")[0]?.trim();
-  } catch {
-    return undefined;
-  }
 }

@@ -19,7 +19,7 @@ export function print(
 export async function printLines<Item>(
   stdout: ByteSink,
   { json }: { readonly json: boolean },
-  items: AsyncIterable<Item>,
+  items: AsyncIterable<Item> | Iterable<Item>,
   textOf: (item: Item) => string,
 ): Promise<void> {
   for await (const item of items) {

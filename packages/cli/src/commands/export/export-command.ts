@@ -1,17 +1,23 @@
 /** `caucus export`: the keys of a prefix at one revision, without those that would not last. */
-import { CaucusError } from "@caucus/base";
 import type { ListEntry } from "@caucus/client";
-import { type ByteSink, type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import {
+  type ByteSink,
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+} from "../../framework/command/command.ts";
 import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
 import { createProgressBar } from "../../framework/progress-bar.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
+import { BACKUP_OPTION, withKeySource } from "../undo/backup-option.ts";
+import type { KeySource } from "../undo/key-source.ts";
 import { keysText, lineOf } from "./key-lines.ts";
-
-const PAGE_KEYS = 1_000;
 
 interface ExportFlags extends ClientFlags {
   readonly prefix: string | undefined;
-  readonly revision: number | undefined;
+  readonly revision: GivenRevision | undefined;
+  readonly backup: string | undefined;
 }
 
 export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
@@ -30,46 +36,47 @@ export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
       defaultText: "all keys",
       doc: "Only keys that start with this text.",
     },
-    revision: {
-      type: "integer",
-      settableBy: "flag",
-      defaultText: "the latest",
-      doc: "Exports the state of this revision.",
-    },
+    revision: revisionOption("Exports the state of that moment.", "the latest revision"),
+    backup: BACKUP_OPTION,
     ...CLIENT_SCHEMA,
     json: { type: "flag", doc: "Changes nothing: the output is always JSON." },
     timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, doc: "How long to wait for each page of keys." },
   },
-  async run(flags, { stderr, stdout }) {
-    const client = clientOf(flags);
-    const counts = { exported: 0, leased: 0 };
-    const lasts = lastingOf(client);
-    let { revision } = flags;
-    let last: ListEntry | undefined;
-    const bar = createProgressBar({ sink: stderr });
-    try {
-      do {
-        const from = { revision, after: last?.key, afterEncoding: last?.keyEncoding };
-        const page = await client.list(flags.prefix ?? "", { ...from, limit: PAGE_KEYS });
-        const lines: string[] = [];
-        for (const entry of page.entries) if (await lasts(entry)) lines.push(lineOf(entry));
-        await writeWhole(stdout, lines.join(""));
-        counts.exported += lines.length;
-        counts.leased += page.entries.length - lines.length;
-        revision ??= page.revision;
-        last = page.more ? page.entries.at(-1) : undefined;
-        // On a terminal, the keys themselves show that it goes on.
-        if (stdout.isTTY !== true)
-          bar.update(counts.exported, undefined, `exported ${keysText(counts.exported)}`);
-      } while (last !== undefined);
-    } finally {
-      bar.end();
-    }
-    const leftOut = counts.leased === 0 ? "" : `; left out ${keysText(counts.leased)} with a lease`;
-    stderr.write(`exported ${keysText(counts.exported)} at revision ${revision}${leftOut}\n`);
+  async run(flags, context) {
+    const { backup, prefix = "" } = flags;
+    await withKeySource({ backup, client: clientOf(flags), prefix }, context, async (source) => {
+      const revision = await resolveRevision(flags.revision, source, context);
+      await exportKeys(source, revision ?? (await source.latest()), context);
+    });
     return "ok";
   },
 });
+
+async function exportKeys(
+  source: KeySource,
+  revision: number,
+  { stderr, stdout }: CommandContext,
+): Promise<void> {
+  const counts = { exported: 0, leased: 0 };
+  const lasts = lastingOf(source);
+  const bar = createProgressBar({ sink: stderr });
+  try {
+    for await (const entries of source.pages(revision)) {
+      const lines: string[] = [];
+      for (const entry of entries) if (await lasts(entry)) lines.push(lineOf(entry));
+      await writeWhole(stdout, lines.join(""));
+      counts.exported += lines.length;
+      counts.leased += entries.length - lines.length;
+      // On a terminal, the keys themselves show that it goes on.
+      if (stdout.isTTY !== true)
+        bar.update(counts.exported, undefined, `exported ${keysText(counts.exported)}`);
+    }
+  } finally {
+    bar.end();
+  }
+  const leftOut = counts.leased === 0 ? "" : `; left out ${keysText(counts.leased)} with a lease`;
+  stderr.write(`exported ${keysText(counts.exported)} at revision ${revision}${leftOut}\n`);
+}
 
 /** When a disk fills up, Node.js reports no error for the write that is cut, only for the next one. */
 async function writeWhole(stdout: ByteSink, text: string): Promise<void> {
@@ -84,21 +91,11 @@ async function writeWhole(stdout: ByteSink, text: string): Promise<void> {
 }
 
 /** A session that has ended since the revision, or that the client may not see, may be one that deletes its keys. */
-function lastingOf({
-  leases,
-}: ReturnType<typeof clientOf>): (entry: ListEntry) => boolean | Promise<boolean> {
+function lastingOf(source: KeySource): (entry: ListEntry) => boolean | Promise<boolean> {
   const releases = new Map<string, Promise<boolean>>();
-  const ask = (holder: string): Promise<boolean> =>
-    leases.show(String(BigInt(`0x${holder.replaceAll("-", "").slice(0, 16)}`)), { limit: 1 }).then(
-      ({ consulSession }) => consulSession?.behavior === "release",
-      (thrown: unknown) =>
-        /^(not_found|permission_denied)$/.test(CaucusError.from(thrown).code)
-          ? false
-          : Promise.reject(thrown),
-    );
   return ({ holder, lease }) => {
     if (holder === undefined || lease !== undefined) return lease === undefined;
-    if (!releases.has(holder)) releases.set(holder, ask(holder));
+    if (!releases.has(holder)) releases.set(holder, source.releasesKeys(holder));
     return releases.get(holder) ?? false;
   };
 }

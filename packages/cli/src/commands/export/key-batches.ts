@@ -9,6 +9,11 @@ export const BATCH_KEYS_MAX = 250;
 
 export type Existing = "refuse" | "keep" | "overwrite";
 
+/** A batch that is not full can take one more value of the largest size. */
+export function isBatchFull(keys: number, bytes: number): boolean {
+  return keys === BATCH_KEYS_MAX || bytes >= VALUE_BYTES_MAX / 2;
+}
+
 /** No batch has a key twice, which a transaction would refuse. */
 export async function* batchesOf(
   lines: AsyncIterable<ImportedKey>,
@@ -17,7 +22,7 @@ export async function* batchesOf(
   let bytes = 0;
   for await (const line of lines) {
     const name = line.key.toString("latin1");
-    if (batch.size === BATCH_KEYS_MAX || bytes >= VALUE_BYTES_MAX / 2 || batch.has(name)) {
+    if (isBatchFull(batch.size, bytes) || batch.has(name)) {
       yield [...batch.values()];
       batch.clear();
       bytes = 0;

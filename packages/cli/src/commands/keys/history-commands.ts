@@ -4,9 +4,11 @@ import type { Change } from "@caucus/client";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import type { IntegerOption } from "../../framework/command/option-schema.ts";
-import { integerArgument, KEY } from "../client/arguments.ts";
+import { parseValue } from "../../framework/command/parse-value.ts";
+import { KEY } from "../client/arguments.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
+import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { print, printLines, shownValue } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import { reporter, untilStopped } from "../client/until-stopped.ts";
@@ -16,7 +18,7 @@ const LINES =
 
 interface WatchFlags extends ClientFlags {
   readonly exact: boolean;
-  readonly revision: number | undefined;
+  readonly revision: GivenRevision | undefined;
   readonly previous: boolean;
 }
 
@@ -34,21 +36,22 @@ export const WATCH: CliCommand = defineCommand<WatchFlags>({
   ],
   schema: {
     exact: { type: "flag", settableBy: "flag", doc: "Watches only the key PREFIX itself." },
-    revision: {
-      type: "integer",
-      settableBy: "flag",
-      aliases: ["from"],
-      defaultText: "the next one",
-      doc: "The first revision whose changes are printed.",
-    },
+    revision: revisionOption(
+      "The first revision whose changes are printed, or the time after which they are.",
+      "the next revision",
+      "from",
+    ),
     previous: { type: "flag", settableBy: "flag", doc: "Also prints what each key had before." },
     ...CLIENT_SCHEMA,
   },
   run: (flags, context, [prefix = ""]) =>
-    untilStopped(context, (lasting) => {
+    untilStopped(context, async (lasting) => {
       if (flags.exact && prefix === "") throw new ExitError("usage", "--exact needs a key");
-      const options = { ...lasting, from: flags.revision, previous: flags.previous };
-      const watch = clientOf(flags).watch(flags.exact ? { key: prefix } : prefix, options);
+      const client = clientOf(flags);
+      const found = await resolveRevision(flags.revision, client, context);
+      const from = found && typeof flags.revision === "string" ? found + 1 : found;
+      const options = { ...lasting, from, previous: flags.previous };
+      const watch = client.watch(flags.exact ? { key: prefix } : prefix, options);
       return printLines(context.stdout, flags, watch, changeText);
     }),
 });
@@ -57,7 +60,10 @@ export const HISTORY: CliCommand = defineCommand<ClientFlags>({
   name: "kv history",
   otherWords: ["versions"],
   summary: "prints the changes of a key that are still kept",
-  about: ["Prints the oldest change first. Exits with 8 if none is kept.", LINES],
+  about: [
+    "Prints the oldest change first. Exits with 8 if none is kept. caucus kv changes tells times and users.",
+    LINES,
+  ],
   positionals: [KEY],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [key = ""]) {
@@ -90,10 +96,17 @@ export const COMPACT: CliCommand = defineChange<ClientFlags>({
   about: [
     "Makes all earlier revisions unreadable, and frees their space. The cluster also does this by itself: see caucus kv retention.",
   ],
-  positionals: [{ name: "REVISION", doc: "The oldest revision to keep." }],
+  positionals: [
+    { name: "REVISION", doc: 'The oldest revision to keep, or a time such as "1h ago".' },
+  ],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [revision = ""]) {
-    const receipt = await clientOf(flags).compact(integerArgument("REVISION", revision));
+    const given = parseValue("REVISION", revisionOption("", ""), [revision]);
+    if (given.kind === "error") throw new ExitError("usage", given.message);
+    const client = clientOf(flags);
+    const receipt = await client.compact(
+      await resolveRevision<never>(given.value as GivenRevision, client, context),
+    );
     print(context, flags, receipt, `the oldest revision is now ${receipt.oldestRevision}`);
     return "ok";
   },

@@ -7,14 +7,17 @@ import type { ExitName } from "../../framework/command/exit-codes.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
 import { KEY, missingKey } from "../client/arguments.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { bytesOf, shownValue } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
+import { CHANGES, DIFF } from "../undo/past-commands.ts";
+import { REVERT } from "../undo/revert-command.ts";
 import { COMPACT, HISTORY, RETENTION, WATCH } from "./history-commands.ts";
 import { DELETE, PUT, TXN } from "./write-commands.ts";
 
 interface ReadFlags extends ClientFlags {
   readonly local: boolean;
-  readonly revision: number | undefined;
+  readonly revision: GivenRevision | undefined;
 }
 
 const READ_SCHEMA: OptionSchema<ReadFlags> = {
@@ -23,12 +26,7 @@ const READ_SCHEMA: OptionSchema<ReadFlags> = {
     settableBy: "flag",
     doc: "Reads only what this node has applied, which is faster but can be stale. The default is a linearizable read.",
   },
-  revision: {
-    type: "integer",
-    settableBy: "flag",
-    defaultText: "the latest one",
-    doc: "Reads the past: what was there at this revision.",
-  },
+  revision: revisionOption("Reads the past: what was there then.", "the latest revision"),
   ...CLIENT_SCHEMA,
 };
 
@@ -43,7 +41,7 @@ const GET: CliCommand = defineCommand<ReadFlags>({
   schema: READ_SCHEMA,
   async run(flags, context, [key = ""]): Promise<ExitName> {
     const client = clientOf(flags);
-    const at = { revision: flags.revision };
+    const at = { revision: await resolveRevision(flags.revision, client, context) };
     const found = await (flags.local ? client.readLocal(key, at) : client.get(key, at));
     if (flags.json) {
       context.stdout.write(
@@ -55,7 +53,7 @@ const GET: CliCommand = defineCommand<ReadFlags>({
       );
       return found === undefined ? "notFound" : "ok";
     }
-    if (found === undefined) throw missingKey(key, flags.revision);
+    if (found === undefined) throw missingKey(key, at.revision);
     // For a terminal, standard output itself escapes what steers.
     context.stdout.write(bytesOf(found));
     if (context.stdout.isTTY === true) context.stdout.write("\n");
@@ -104,7 +102,9 @@ const LIST: CliCommand = defineCommand<ListFlags>({
     ...READ_SCHEMA,
   },
   async run(flags, context, [prefix = ""]): Promise<ExitName> {
-    const { entries, more, revision } = await listAll(clientOf(flags), prefix, flags);
+    const client = clientOf(flags);
+    const at = await resolveRevision(flags.revision, client, context);
+    const { entries, more, revision } = await listAll(client, prefix, at, flags);
     if (flags.json) {
       const all = flags.keysOnly ? entries.map(({ key }) => key) : entries.map(apiJson);
       context.stdout.write(jsonText({ entries: all, more, revision }));
@@ -128,9 +128,14 @@ interface Listed {
 /** The maximum number of records per request. */
 const PAGE_RECORDS = 500;
 
-async function listAll(client: Client, prefix: string, flags: ListFlags): Promise<Listed> {
+async function listAll(
+  client: Client,
+  prefix: string,
+  at: number | undefined,
+  flags: ListFlags,
+): Promise<Listed> {
   const entries: ListEntry[] = [];
-  let { after, revision } = flags;
+  let [{ after }, revision] = [flags, at];
   let afterEncoding: ListEntry["keyEncoding"];
   for (;;) {
     const limit = Math.min(PAGE_RECORDS, flags.limit - entries.length);
@@ -169,5 +174,18 @@ export const KV_COMMAND: CliCommand = defineCommandGroup({
   name: "kv",
   summary: "reads, writes and watches keys: get, put, delete, list, watch, txn, …",
   about: ["Reads and writes keys on a running cluster, through any of its nodes."],
-  commands: [GET, PUT, DELETE, LIST, WATCH, HISTORY, TXN, COMPACT, RETENTION],
+  commands: [
+    GET,
+    PUT,
+    DELETE,
+    LIST,
+    WATCH,
+    HISTORY,
+    CHANGES,
+    DIFF,
+    REVERT,
+    TXN,
+    COMPACT,
+    RETENTION,
+  ],
 });

@@ -5,6 +5,7 @@
  */
 
 import { type NumberDeclaration, type NumberRange, numberOption, rangeText } from "@caucus/base";
+import { TIME_EXAMPLES } from "./given-time.ts";
 
 interface OptionBase {
   /** One sentence for `--help`, without the default and the allowed values. */
@@ -38,7 +39,11 @@ export interface IntegerOption extends OptionBase, NumberRange {
   readonly required?: boolean;
   /** Describes what happens if the option is not given, for `--help`. */
   readonly defaultText?: string;
+  /** @internal It also takes a time, whose text is then its value. */
+  readonly takesTime?: true;
 }
+
+export type RevisionOption = IntegerOption & { readonly takesTime: true };
 
 /** A number that may be a fraction. */
 export interface NumberOption extends OptionBase, NumberRange {
@@ -190,17 +195,19 @@ type SpecFor<Value> = [Value] extends [boolean]
               | (IntegerOption & ({ readonly default: number } | { readonly required: true }))
           : [Value] extends [number | undefined]
             ? IntegerOption
-            : [Value] extends [string]
-              ? string extends Value
-                ?
-                    | ((TextOption | AddressOption) & { readonly default: string })
-                    | ((TextOption | PathOption) & { readonly required: true })
-                : ChoiceOption & { readonly choices: readonly Value[]; readonly default: Value }
-              :
-                  | TextOption
-                  | PathOption
-                  | AddressOption
-                  | (ChoiceOption & { readonly default?: never });
+            : number extends Value
+              ? RevisionOption
+              : [Value] extends [string]
+                ? string extends Value
+                  ?
+                      | ((TextOption | AddressOption) & { readonly default: string })
+                      | ((TextOption | PathOption) & { readonly required: true })
+                  : ChoiceOption & { readonly choices: readonly Value[]; readonly default: Value }
+                :
+                    | TextOption
+                    | PathOption
+                    | AddressOption
+                    | (ChoiceOption & { readonly default?: never });
 
 type SpecForList<Item extends string> = string extends Item
   ?
@@ -266,6 +273,7 @@ export function allowedText(spec: OptionSpec): string {
     case "flag":
       return "true or false";
     case "integer":
+      return spec.takesTime ? `a revision, or a time like ${TIME_EXAMPLES}` : rangeText(spec);
     case "number":
       return rangeText(spec);
     case "choice":

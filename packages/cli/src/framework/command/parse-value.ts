@@ -1,4 +1,5 @@
 import { formatAddress, holdsSecret, isInRange, parseAddress, printable } from "@caucus/base";
+import { parseTime } from "./given-time.ts";
 import {
   allowedText,
   isList,
@@ -56,6 +57,7 @@ function parseOne(spec: OptionSpec, text: string): OptionValue {
     case "flag":
       return text === "true" ? true : text === "false" ? false : undefined;
     case "integer": {
+      if (spec.takesTime && parseTime(text, Date.now()) !== undefined) return text;
       const value = /^-?\d+$/.test(text) ? Number(text) : undefined;
       return isInRange(spec, value) ? value : undefined;
     }

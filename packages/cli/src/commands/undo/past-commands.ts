@@ -1,0 +1,122 @@
+/** `caucus kv changes` and `caucus kv diff`: what has happened below a prefix, and what has come of it. */
+import { printable } from "@caucus/base";
+import type { RevisionChanges } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { timeText } from "../../framework/command/given-time.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
+import { printLines } from "../client/output.ts";
+import { keysText } from "../export/key-lines.ts";
+import { BACKUP_OPTION, withKeySource } from "./backup-option.ts";
+import { type Difference, differences, keyText, transitionText } from "./differences.ts";
+import { clusterSource } from "./key-source.ts";
+
+interface SpanFlags extends ClientFlags {
+  readonly since: GivenRevision | undefined;
+  readonly until: GivenRevision | undefined;
+  readonly backup: string | undefined;
+}
+
+const PREFIX = {
+  name: "PREFIX",
+  doc: "Only keys that start with this. Default: all keys.",
+  optional: true,
+} as const;
+const PAGE_TIMEOUT = { ...CLIENT_SCHEMA.timeoutMs, doc: "How long to wait for each page." };
+
+type Line = Omit<RevisionChanges, "changes"> & RevisionChanges["changes"][number];
+
+export const CHANGES: CliCommand = defineCommand<SpanFlags & { readonly exact: boolean }>({
+  name: "kv changes",
+  otherWords: ["log", "blame"],
+  summary: "lists when the keys of a prefix were changed, and by whom",
+  about: [
+    "Each line has the revision, the time, the user, what happened and the key; the oldest comes first. Users are known in a cluster with a secret, and seeing them takes the right cluster:operate. What is not known is shown as -.",
+  ],
+  positionals: [PREFIX],
+  schema: {
+    since: revisionOption("Lists the changes after this.", "all that are kept"),
+    until: revisionOption("Lists the changes up to this.", "the latest revision"),
+    exact: { type: "flag", settableBy: "flag", doc: "Only the key PREFIX itself." },
+    backup: BACKUP_OPTION,
+    ...CLIENT_SCHEMA,
+    timeoutMs: PAGE_TIMEOUT,
+  },
+  async run(flags, context, [prefix = ""]) {
+    const { backup, exact: isExact } = flags;
+    if (isExact && prefix === "") throw new ExitError("usage", "--exact needs a key");
+    await withKeySource(
+      { backup, client: clientOf(flags), isExact, prefix },
+      context,
+      async (source) => {
+        const since = await resolveRevision(flags.since, source, context);
+        const until = await resolveRevision(flags.until, source, context);
+        async function* lines(): AsyncGenerator<Line> {
+          let isEmpty = true;
+          for await (const { changes, ...revision } of source.changes(since && since + 1, until)) {
+            isEmpty = false;
+            for (const change of changes) yield { ...revision, ...change };
+          }
+          if (isEmpty) context.stderr.write("the history has no such changes\n");
+        }
+        await printLines(
+          context.stdout,
+          flags,
+          lines(),
+          ({ revision, timeMs, type, user = "-", ...key }) =>
+            [revision, timeMs ? timeText(timeMs) : "-", printable(user), type, keyText(key)].join(
+              "  ",
+            ),
+        );
+      },
+    );
+    return "ok";
+  },
+});
+
+export const DIFF: CliCommand = defineCommand<SpanFlags>({
+  name: "kv diff",
+  otherWords: ["compare"],
+  summary: "compares the keys of a prefix with their past",
+  about: [
+    "Prints a line for each key that was created, changed or deleted. Long values are cut around their first difference; --json prints both in full, one object per line.",
+  ],
+  positionals: [PREFIX],
+  schema: {
+    since: revisionOption("The past to compare with.", "the last revision of --backup", "revision"),
+    until: revisionOption(
+      "The state of the cluster that is compared with it.",
+      "the latest revision",
+    ),
+    backup: BACKUP_OPTION,
+    ...CLIENT_SCHEMA,
+    timeoutMs: PAGE_TIMEOUT,
+  },
+  async run(flags, context, [prefix = ""]) {
+    const [{ backup }, client] = [flags, clientOf(flags)];
+    if (flags.since === undefined && backup === undefined)
+      throw new ExitError("usage", 'name the past, as in --since "10m ago" or --backup FILE');
+    const present = clusterSource(client, { prefix });
+    await withKeySource({ backup, client, prefix }, context, async (past) => {
+      const since = (await resolveRevision(flags.since, past, context)) ?? (await past.latest());
+      const until =
+        (await resolveRevision(flags.until, present, context)) ?? (await present.latest());
+      async function* lines(): AsyncGenerator<Difference & { readonly type: string }> {
+        let count = 0;
+        for await (const each of differences(past.pages(since), present.pages(until))) {
+          count++;
+          yield { type: each.after ? (each.before ? "changed" : "created") : "deleted", ...each };
+        }
+        const of = past.origin === undefined ? "" : ` of the backup (cluster ${past.origin})`;
+        context.stderr.write(
+          `revision ${until} differs from revision ${since}${of} in ${keysText(count)}\n`,
+        );
+      }
+      await printLines(context.stdout, flags, lines(), (each) =>
+        [each.type, keyText(each), transitionText(each.before, each.after)].join("  "),
+      );
+    });
+    return "ok";
+  },
+});

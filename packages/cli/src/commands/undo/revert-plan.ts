@@ -1,0 +1,192 @@
+/**
+ * The plan of a revert on disk: a private folder with its steps, one in each line, and a small file that
+ * says how far they have come. The steps hold their values, so no compaction can stop a revert half way.
+ */
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { mkdir, mkdtemp, open, rename, rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { CaucusError } from "@caucus/base";
+import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
+import type { Environment } from "../../framework/config/read-environment.ts";
+import { readTextFile } from "../../framework/text-file.ts";
+import type { Step } from "./revert-steps.ts";
+
+const FORMAT = 1;
+const [STEPS_FILE, STATE_FILE] = ["steps.ndjson", "state.json"];
+const WRITE_CHARACTERS: number = 256 * 1_024;
+
+export interface PlanHead {
+  /** The options that named the past, as they were typed. */
+  readonly request: string;
+  readonly pastRevision: number;
+  readonly seenRevision: number;
+}
+
+export interface Progress {
+  /** How many of the steps that write are done, and how many of those have found their key changed. */
+  readonly done: number;
+  readonly conflicts: number;
+  /** The session of the next transaction, which may have been sent already. */
+  readonly session?: { readonly id: number; readonly sequence: number } | undefined;
+}
+
+interface PlanState extends PlanHead, Progress {
+  readonly format: number;
+  readonly counts: Readonly<Record<Step["action"], number>>;
+  readonly sha256: string;
+}
+
+/** A prefix of a cluster has one plan, so the same command finds it again. */
+export function planPath(
+  cluster: string,
+  prefix: string,
+  given: string | undefined,
+  { HOME, LOCALAPPDATA, XDG_STATE_HOME }: Environment,
+): string {
+  const root = XDG_STATE_HOME || (HOME && join(HOME, ".local", "state")) || LOCALAPPDATA;
+  const directory = given ?? (root && join(root, "caucus"));
+  if (!directory) throw new ExitError("usage", "the plan needs --plan-dir, or the variable HOME");
+  const name = createHash("sha256").update(`${cluster}\n${prefix}`).digest("hex").slice(0, 16);
+  return join(directory, `revert-${name}`);
+}
+
+export class RevertPlan {
+  #path: string;
+  #state: PlanState;
+
+  private constructor(path: string, state: PlanState) {
+    this.#path = path;
+    this.#state = state;
+  }
+
+  /** Writes a draft beside `path`. No later run resumes it until it is adopted. */
+  static async draft(
+    path: string,
+    head: PlanHead,
+    steps: AsyncIterable<Step>,
+  ): Promise<RevertPlan> {
+    const folder = await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+      .then(() => mkdtemp(join(dirname(path), `draft-of-${basename(path)}-`)))
+      .catch((thrown: unknown) => cannotWrite(path, thrown));
+    const counts = { create: 0, overwrite: 0, delete: 0, leave: 0 };
+    const hash = createHash("sha256");
+    async function* pieces(): AsyncGenerator<string> {
+      let text = "";
+      for await (const step of steps) {
+        counts[step.action]++;
+        const line = `${JSON.stringify(step)}\n`;
+        hash.update(line);
+        text += line;
+        if (text.length < WRITE_CHARACTERS) continue;
+        yield text;
+        text = "";
+      }
+      yield text;
+    }
+    try {
+      await writePrivate(join(folder, STEPS_FILE), pieces());
+    } catch (thrown) {
+      await rm(folder, { recursive: true, force: true });
+      throw thrown;
+    }
+    const sha256 = hash.digest("hex");
+    return new RevertPlan(folder, {
+      format: FORMAT,
+      ...head,
+      counts,
+      sha256,
+      done: 0,
+      conflicts: 0,
+    });
+  }
+
+  /** The plan of a run that was interrupted, if there is one. */
+  static async find(path: string): Promise<RevertPlan | undefined> {
+    let text: string | undefined;
+    try {
+      text = readTextFile(join(path, STATE_FILE));
+      const state: PlanState = JSON.parse(text);
+      const hash = createHash("sha256");
+      for await (const bytes of createReadStream(join(path, STEPS_FILE))) hash.update(bytes);
+      if (state.format === FORMAT && state.sha256 === hash.digest("hex"))
+        return new RevertPlan(path, state);
+    } catch (thrown) {
+      if (text === undefined)
+        return systemCode(thrown) === "ENOENT" ? undefined : cannotWrite(path, thrown);
+    }
+    throw new ExitError(
+      "usage",
+      `the plan ${path} is damaged, or of a newer version; delete that folder to begin anew`,
+    );
+  }
+
+  get path(): string {
+    return this.#path;
+  }
+
+  get state(): PlanState {
+    return this.#state;
+  }
+
+  /** The steps that are not done, with all that leave a key. */
+  async *remaining(): AsyncGenerator<Step> {
+    let skipped = this.#state.done;
+    let rest = "";
+    // readline would read ahead of a slow consumer, and end a line at U+2028.
+    for await (const text of createReadStream(join(this.#path, STEPS_FILE), "utf8")) {
+      const lines = `${rest}${text}`.split("\n");
+      rest = lines.pop() ?? "";
+      for (const line of lines) {
+        const step: Step = JSON.parse(line);
+        if (step.action === "leave" || skipped-- <= 0) yield step;
+      }
+    }
+  }
+
+  async adopt(path: string): Promise<void> {
+    await this.save(this.#state);
+    await rename(this.#path, path).catch((thrown: unknown) => {
+      throw new ExitError(
+        "refused",
+        `another revert of this prefix has begun, with the plan ${path}`,
+        thrown,
+      );
+    });
+    this.#path = path;
+  }
+
+  async save(progress: Progress): Promise<void> {
+    this.#state = { ...this.#state, ...progress };
+    const file = join(this.#path, STATE_FILE);
+    await writePrivate(`${file}.new`, [JSON.stringify(this.#state)]);
+    await rename(`${file}.new`, file);
+  }
+
+  remove(): Promise<void> {
+    return rm(this.#path, { recursive: true, force: true });
+  }
+}
+
+async function writePrivate(
+  path: string,
+  pieces: AsyncIterable<string> | Iterable<string>,
+): Promise<void> {
+  const fail = (thrown: unknown): never => cannotWrite(path, thrown);
+  const file = await open(path, "w", 0o600).catch(fail);
+  try {
+    for await (const piece of pieces) await file.writeFile(piece).catch(fail);
+    await file.sync().catch(fail);
+  } finally {
+    await file.close();
+  }
+}
+
+function cannotWrite(path: string, thrown: unknown): never {
+  const cause = systemCode(thrown) ?? CaucusError.from(thrown).message;
+  throw new ExitError(
+    isDiskFull(thrown) ? "diskFull" : "usage",
+    `the plan can't be kept in ${dirname(path)} (${cause}); --plan-dir names another folder`,
+    thrown,
+  );
+}
