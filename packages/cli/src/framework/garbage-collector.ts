@@ -1,5 +1,5 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
-import { MEMORY, memorySizes } from "@caucus/base/internal";
+import { MEMORY, MEMORY_MB_MIN, memorySizes, setMemory } from "@caucus/base/internal";
 
 /**
  * How far the heap may grow from one full collection to the next. After a quiet spell, V8 chooses so
@@ -43,4 +43,21 @@ export function limitYoungGeneration(nodeOptions: string | undefined, ended: Abo
   collections.observe({ type: "gc" });
   ended.addEventListener("abort", () => collections.disconnect());
   adjust();
+}
+
+/** For a command that opens a database, and needs none of a node's caches. */
+export async function withLeastMemory<Result>(
+  nodeOptions: string | undefined,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const [before, ending] = [{ ...MEMORY }, new AbortController()];
+  setMemory(memorySizes(MEMORY_MB_MIN.agent));
+  tuneCollector();
+  limitYoungGeneration(nodeOptions, ending.signal);
+  try {
+    return await work();
+  } finally {
+    ending.abort();
+    setMemory(before);
+  }
 }

@@ -9,7 +9,7 @@ import { ClusterBuilder } from "./cluster-builder.ts";
 import { type BackupSummary, readBackup } from "./read-backup.ts";
 
 /** Nothing has to survive a full disk here. A small reserve also keeps the database's buffers small. */
-const RESERVE_BYTES: number = 64 * 1_024 * 1_024;
+const RESERVE_BYTES: number = 32 * 1_024 * 1_024;
 
 /**
  * Verifies the whole backup, and then calls `read` with a state that has the keys of `range`. Large values

@@ -13,8 +13,12 @@ import {
 import type { CommandContext } from "../../framework/command/command.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import { timeText } from "../../framework/command/given-time.ts";
+import { withLeastMemory } from "../../framework/garbage-collector.ts";
 import { bytesWithProgress, interruptible } from "../backup/interruptible.ts";
-import { type KeySource, PAGE_KEYS, type Selection } from "./key-source.ts";
+import type { KeySource, Selection } from "./key-source.ts";
+
+/** Small pages are garbage before the collector moves them to its old generation. */
+const PAGE_KEYS = 100;
 
 /** A signal fails `read`, so that the unpacked keys are removed. */
 export function withBackupSource<Result>(
@@ -25,7 +29,7 @@ export function withBackupSource<Result>(
 ): Promise<Result> {
   const first = new TextEncoder().encode(prefix);
   const range = { from: first, to: isExact ? keyAfter(first) : prefixEnd(first) };
-  return interruptible((signal) =>
+  const unpack = (signal: AbortSignal): Promise<Result> =>
     withBackupState(bytesWithProgress(file, context, signal), range, (state, backup) =>
       read({
         origin: backup.cluster,
@@ -64,8 +68,8 @@ export function withBackupSource<Result>(
         releasesKeys: async (holder) =>
           readConsulSession(state, holder)?.consulSession.behavior === "release",
       }),
-    ),
-  );
+    );
+  return withLeastMemory(context.environment["NODE_OPTIONS"], () => interruptible(unpack));
 }
 
 function listEntryOf({ key, record }: KeyEntry): ListEntry {

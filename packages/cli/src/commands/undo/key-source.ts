@@ -2,7 +2,7 @@
 import { CaucusError } from "@caucus/base";
 import type { Client, ListEntry, RevisionChanges } from "@caucus/client";
 
-export const PAGE_KEYS = 1_000;
+const PAGE_KEYS = 1_000;
 
 export interface KeySource extends Pick<Client, "revisionAt"> {
   /** The cluster that a backup is of. */
