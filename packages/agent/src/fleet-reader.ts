@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { FEED_CURSOR, type FeedPosition } from "@caucus/registry";
 import { decodeSharedPage, type SharedPage } from "@caucus/registry/internal";
 import type { Agent } from "./agent.ts";
+import { CLUSTER_HEADER } from "./members/forwarded-headers.ts";
 import { FLEET_FEED } from "./members/relay-messages.ts";
 
 /** After a failure, an agent waits for a random time of up to so long for each node and each failure. */
@@ -37,7 +38,7 @@ export class FleetReader {
     const waitMs = Math.floor((FLEET_FEED.waitMsMax * (1 + Math.random())) / 2);
     const path = `${FLEET_FEED.path}?cluster=${cluster}&cursor=${from}&rights_version=${rightsVersion}&wait=${waitMs}ms`;
     const { bytes, headers } = await this.#agent.calls.exchange({ kind: "feed", path, bearer });
-    const [page, told] = [decodeSharedPage(bytes), String(headers["caucus-cluster"])];
+    const [page, told] = [decodeSharedPage(bytes), String(headers[CLUSTER_HEADER])];
     this.#agent.pool.learn(told, String(headers[FLEET_FEED.membersHeader]));
     this.#failures = 0;
     this.#nodes = page.head?.nodes ?? this.#nodes;

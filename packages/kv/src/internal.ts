@@ -42,6 +42,7 @@ export { valueBytesOf } from "./core/keys/key-records.ts";
 export { entriesOf, type FoundPage, findPage } from "./core/keys/query.ts";
 export { checksOf as checksIn } from "./core/newer-content.ts";
 export { aclOnService, onNode } from "./core/registry/instance-commands.ts";
+export { mustLoad } from "./core/registry/registry-feed.ts";
 export {
   checksProblem,
   INTERVAL_MS_MIN,

@@ -1,7 +1,7 @@
 /** The headers of requests and answers that are passed on. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 
-const CLUSTER_HEADER = "caucus-cluster";
+export const CLUSTER_HEADER = "caucus-cluster";
 
 /** Headers of one connection, not of the request (RFC 9110, section 7.6.1). */
 const OF_CONNECTION: readonly string[] = [

@@ -2,6 +2,7 @@
 import { CaucusError, isErrorCode, isErrorReason } from "@caucus/base";
 import { commandError, INVALID_CREDENTIAL } from "@caucus/node";
 import { AGENT_TOKEN_HEADER, FOR_CONSUL_HEADER } from "@caucus/node/internal";
+import { CLUSTER_HEADER } from "./forwarded-headers.ts";
 import { ANSWERED_MS } from "./gossiped-members.ts";
 import { MemberExchange, type WholeAnswer } from "./member-exchange.ts";
 import type { Attempt, MemberPool, PooledMember } from "./member-pool.ts";
@@ -141,7 +142,7 @@ export class MemberCalls {
       this.#open.delete(exchange);
       if (this.#feeding === exchange) this.#feeding = undefined;
     }
-    this.#pool.listed?.heard(answer.headers["caucus-cluster"]);
+    this.#pool.listed?.heard(answer.headers[CLUSTER_HEADER]);
     const judged = judge(answer, kind, this.#pool.listed !== undefined && kind === "feed");
     if (kind === "renew") this.#noteRenewal(member, judged);
     return judged;

@@ -34,7 +34,7 @@ function describe(error: DetailedError, where: string): string {
       if (subject === "the body" && error.data === null) return "the body is missing";
       return `${subject} must be ${typeNames(params["type"])}, not ${nameType(error.data)}`;
     case "enum":
-      return `${subject} must be one of ${(params["allowedValues"] as unknown[]).join(", ")}, not ${quote(error.data)}`;
+      return `${subject} must be one of ${(params["allowedValues"] as unknown[]).map((value) => (value === "" ? '""' : value)).join(", ")}, not ${quote(error.data)}`;
     default:
       return `${subject} ${error.message ?? "is invalid"}`;
   }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { STATE_LEVEL } from "@caucus/kv";
+import { mustLoad } from "@caucus/kv/internal";
 import { type FeedCursor, readRegistryHead } from "@caucus/kv/registry";
 import { LoadSlots } from "./load-slots.ts";
 import {
@@ -10,7 +11,7 @@ import {
   unavailable,
 } from "./member-feed.ts";
 import { packRows } from "./packed-pages.ts";
-import { mustLoad, SharedFeed, type SharedPage } from "./shared-feed.ts";
+import { SharedFeed, type SharedPage } from "./shared-feed.ts";
 
 /** After news, further news gathers for so long for each agent that waits, up to the maximum. */
 const GATHER_MS_PER_AGENT = 0.5;

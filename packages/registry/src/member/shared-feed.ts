@@ -2,8 +2,10 @@
  * V23: reads each part of the feed once, for thousands of agents. That is right because a copy may take
  * rows again, or old ones, as long as it then reads all later changes (docs/design/registry.md).
  */
+
 import { latin1 } from "@caucus/base";
 import type { StateReader } from "@caucus/kv";
+import { mustLoad } from "@caucus/kv/internal";
 import {
   FEED_START,
   type FeedCursor,
@@ -118,11 +120,6 @@ export class SharedFeed {
 /** The cursor comes from another machine, so no `from` may have the name of the first chunk. */
 function nameOf(from: Uint8Array | undefined): string {
   return from === undefined ? "" : `>${latin1(from)}`;
-}
-
-/** Whether the copy is new, or so far behind that it begins anew. */
-export function mustLoad({ index }: FeedCursor, now: RegistryHead): boolean {
-  return index < now.baseIndex || now.index - index > REGISTRY_LIMITS.events;
 }
 
 function hasAll({ from, index }: FeedCursor, now: RegistryHead): boolean {

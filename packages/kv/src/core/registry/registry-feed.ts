@@ -69,12 +69,17 @@ export function readFeedPage(reader: StateReader, cursor: FeedCursor): FeedPage 
   const head = readRegistryHead(reader);
   const { from, index, seenIndex } = cursor;
   if (head.index < Math.max(index, seenIndex)) return undefined;
-  if (index < head.baseIndex || head.index - index > REGISTRY_LIMITS.events) {
+  if (mustLoad(cursor, head)) {
     return { ...readRows(reader, head, head.index, REGISTRY_ROW_BOUNDS.from), isFirst: true };
   }
   return from === undefined
     ? readChanges(reader, head, index)
     : readRows(reader, head, index, from);
+}
+
+/** Whether the copy is new, or so far behind that it begins anew. */
+export function mustLoad({ index }: FeedCursor, head: RegistryHead): boolean {
+  return index < head.baseIndex || head.index - index > REGISTRY_LIMITS.events;
 }
 
 function readRows(
