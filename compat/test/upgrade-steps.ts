@@ -66,10 +66,14 @@ export async function replace(
   cluster: ProcessCluster,
   label: number,
   program: string,
+  heldLevel?: number,
 ): Promise<void> {
   const node = cluster.node(label);
   assert.equal((await node.kill("SIGTERM")).code, 0);
   node.program = program;
+  node.flags = node.flags
+    .filter((flag) => !flag.startsWith("--hold-state-level"))
+    .concat(heldLevel === undefined ? [] : `--hold-state-level=${heldLevel}`);
   await node.start();
   await cluster.ready();
 }

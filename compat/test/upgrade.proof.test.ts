@@ -4,7 +4,13 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { eventually } from "@caucus/base/testing";
-import { ask, clusterView, type Endpoint, withCluster } from "@caucus/cli/testing";
+import {
+  ask,
+  clusterView,
+  type Endpoint,
+  type ProcessCluster,
+  withCluster,
+} from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { programOf, RELEASES, type Release, ROOT, run } from "../src/releases.ts";
@@ -21,7 +27,7 @@ const release = RELEASES.at(-1) as Release;
 const { version } = release;
 const skip = await whyMissing(release);
 
-test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
+test(`N260: a rolling upgrade from ${version}, first held and rolled back by all, fails no request`, {
   skip,
 }, async (t) => {
   const old = await buildRelease(t, release);
@@ -42,17 +48,20 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
     const loads = [oldClient.createClient as typeof createClient, createClient].map(
       (create, number) => new Load(create({ endpoints, timeoutMs: 20_000 }), `load-${number}/`),
     );
+    const { state_level: oldLevel } = await clusterView(cluster.node(1));
     try {
-      for (const [label, program] of [
-        [1, now],
-        [2, now],
+      for (const [label, program, heldLevel] of [
+        [1, now, oldLevel],
+        [2, now, oldLevel],
+        [3, now, oldLevel],
         [2, before],
         [1, before],
+        [3, before],
         [1, now],
         [2, now],
         [3, now],
       ] as const) {
-        await replace(cluster, label, program);
+        await replace(cluster, label, program, heldLevel);
         await Promise.all(loads.map((load) => load.goesOn()));
         // So that each build leads the other one, too.
         await ask(cluster.node(label), "/api/transfer-leadership", { json: { node_id: label } });
@@ -61,6 +70,7 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
         for (const node of [cluster.node(label), agent, oldAgent])
           assert.equal(await askConsul(node, `kv/held?acquire=${ID}`), "true");
         await Promise.all(loads.map((load) => load.goesOn()));
+        if (label === 3 && heldLevel !== undefined) await assertIsHeld(cluster, heldLevel, old);
       }
       await eventually("the state level has risen", async () => {
         for (const node of cluster.nodes)
@@ -92,8 +102,28 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
       );
       for (const list of lists) assert.deepEqual(list, { status: 200, body: lists[0]?.body });
     });
+    await assertIsTooLate(cluster, before);
   });
 });
+
+/** All members run this build. The release in the folder `old` must be able to restore their backup. */
+async function assertIsHeld(cluster: ProcessCluster, level: number, old: string): Promise<void> {
+  const [file, endpoint] = [join(old, "held.backup"), `--endpoint=${cluster.node(1).apiAddress}`];
+  await run(process.execPath, [programOf(ROOT), "backup", file, endpoint]);
+  await run(process.execPath, [programOf(old), "backup", "verify", "--deep", file]);
+  for (const node of cluster.nodes) assert.equal((await clusterView(node)).state_level, level);
+}
+
+async function assertIsTooLate(cluster: ProcessCluster, before: string): Promise<void> {
+  const { apiAddress, dataDirectory } = cluster.node(1);
+  await cluster.node(1).kill();
+  const tooLate = [before, "node", "--id=1", "--data-dir", dataDirectory, "--listen", apiAddress];
+  // docs/operating/upgrades.md names these codes.
+  await assert.rejects(
+    run(process.execPath, tooLate, { timeout: 60_000 }),
+    ({ code }) => code === 4 || code === 5,
+  );
+}
 
 /** Counts up in a session while it holds a lock, and follows the count with a watch. */
 class Load {

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { runCommand } from "@caucus/cli/internal";
 import { ConsulApi } from "../../consul/consul-api.ts";
 import { call, type Stage, withPrograms } from "../stage.ts";
 import { initialize, startVault } from "../vault.ts";
-import { startWithAcls } from "./consul-stage.ts";
+import { startConsul, startWithAcls } from "./consul-stage.ts";
 
 function consulCommand(stage: Stage, address: string) {
   return async (token: string, line: string, ...more: string[]) => {
@@ -98,5 +99,34 @@ test(
     await issued.refuses(403, /^Permission denied/, "PUT kv/other", "x");
     await call(`PUT ${api}/sys/leases/revoke`, { lease_id, sync: true }, asRoot);
     await issued.refuses(403, /^ACL not found/, "kv/app");
+  }),
+);
+
+test(
+  "H250: consul snapshot save makes a backup that Caucus restores, and that Consul refuses unharmed",
+  withPrograms(["consul"], async (stage) => {
+    const [{ address, root }, real] = await Promise.all([startWithAcls(stage), startConsul(stage)]);
+    const consul = consulCommand(stage, address);
+    const file = `${stage.folder}/saved.snap`;
+    const put = (path: string, body: object) =>
+      call<{ SecretID: string }>(`PUT ${address}/v1/${path}`, body, { "x-consul-token": root });
+    const tokenThatMay = async (Name: string): Promise<string> => {
+      await put("acl/policy", { Name, Rules: `acl = "${Name}"\noperator = "write"` });
+      return (await put("acl/token", { Policies: [{ Name }] })).SecretID;
+    };
+    await put("kv/a", {});
+    for (const token of ["", await tokenThatMay("read")])
+      assert.match(await consul(token, "snapshot save", file), /^1 .*403.*Permission denied/);
+    const job = await tokenThatMay("write");
+    for (const line of ["snapshot save -stale", "snapshot save"])
+      assert.match(await consul(job, line, file), /^0 Saved and verified snapshot to index [1-9]/);
+    const restored = await runCommand(["restore", file, "--data-dir", `${stage.folder}/new`]);
+    assert.match(restored.out, /keys +1\n/, restored.err);
+    assert.match(await consul(job, "snapshot restore", file), /^1 .*501.*caucus restore/);
+
+    const ofReal = consulCommand(stage, real.address);
+    assert.match(await ofReal("", "snapshot restore", file), /^1 .*size didn't match/);
+    assert.match(await ofReal("", "snapshot save", file), /^0 /);
+    assert.match((await runCommand(["backup", "verify", file])).err, /--from-consul/);
   }),
 );

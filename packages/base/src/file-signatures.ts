@@ -6,7 +6,7 @@ export const SIGNATURE_BYTES = 264;
 const RESAVE = "save it as UTF-8";
 
 const OF_CONSUL =
-  "give it to consul snapshot restore, and copy that Consul with caucus import --from-consul";
+  "give it to consul snapshot restore, and copy that Consul with caucus import --from-consul. One that was saved from Caucus is read by caucus restore";
 
 const packed = (tool: string): string =>
   `it is compressed with ${tool}; unpack it first, as with ${tool} -dc`;

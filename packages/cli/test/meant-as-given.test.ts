@@ -241,8 +241,8 @@ test("the readers of backups and audit logs name what they were given instead", 
   const file = join(scratch(t), "file");
   const windows = (text: string): Buffer => Buffer.from(`\uFEFF${text}`, "utf16le");
   for (const [content, named] of [
-    [gzipSync("a"), /compressed with gzip/],
-    [gzipSync("a").fill(0xff, 9, 10), /snapshot of Consul/],
+    [gzipSync("a").subarray(0, 12), /gzip is damaged or cut off/],
+    [gzipSync("meta.json\0"), /snapshot of Consul/],
     ["meta.json\0", /snapshot of Consul.*--from-consul/],
     [Buffer.from(`${"00".repeat(16)}edda0ced`, "hex"), /snapshot of etcd.*caucus import FILE/],
     ["age-encryption.org/v1\n", /encrypted with age/],

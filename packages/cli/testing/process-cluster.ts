@@ -112,10 +112,12 @@ export class ProcessCluster {
   async ready(among: readonly NodeProcess[] = this.running): Promise<void> {
     for (const node of among) {
       await eventually(`node ${node.label} is ready`, async () => {
-        // The warning about mixed mode never goes away.
+        // The warnings about these options never go away.
         const reasons = await notReadyReasons(node);
         assert.deepEqual(
-          reasons.filter((reason) => !reason.includes("mixed mode")),
+          reasons.filter(
+            (reason) => !/mixed mode|runs with --insecure|^--hold-state-level/.test(reason),
+          ),
           [],
         );
       });

@@ -52,7 +52,7 @@ export function refuseAsConsul(
   const why = whyLeftOut(rest);
   const unknown = `there is no ${path.slice(0, 100)}; Caucus serves Consul's agent, catalog, health, status, kv, session, txn and acl routes`;
   const missing = problemOf(why === undefined ? "not_found" : "unsupported", why ?? unknown);
-  sendLine(reply, problem.code === "not_found" ? missing : problem);
+  sendLine(reply, problem.code === "not_found" || rest === "snapshot" ? missing : problem);
   return reply;
 }
 

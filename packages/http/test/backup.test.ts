@@ -49,3 +49,19 @@ test("a backup ends when its token is revoked", async (t) => {
   const user = await api.user("cron", { rights: ["backup"] });
   assert.match((await api.ask(user, "GET /api/backup")).text, /has been revoked/);
 });
+
+test("H250: Consul's snapshot is cut and closed if it fails, and can't be restored", async (t) => {
+  async function* failing(): AsyncGenerator<Uint8Array> {
+    yield Buffer.alloc(1e6);
+    throw new Error("why");
+  }
+  const close = t.mock.fn();
+  const backups = fakeBackups({ bytes: failing(), close });
+  const { server } = await createApi({ backups });
+  t.after(() => server.close());
+  const url = `http://127.0.0.1:${(await server.listen("127.0.0.1", 0)).port}/v1/snapshot`;
+  for (const method of ["HEAD", "PUT"]) assert.equal((await fetch(url, { method })).status, 501);
+  await assert.rejects((await fetch(url)).arrayBuffer(), /terminated/);
+  await eventually("it is closed", () => close.mock.callCount() > 0);
+  assert.equal(backups.status().downloadedAtMs, 0);
+});

@@ -49,6 +49,7 @@ export {
   nodeChecksMax,
   registryCapacity,
   TIME_MS_MAX,
+  withHigherLimit,
 } from "./core/registry/validate-registry.ts";
 export { estimateDeletion, isBulkDeletion, mayEndSessions } from "./core/space/bulk-deletions.ts";
 export { isSpaceRefusal, SpaceMeter, UNMETERED_KEYS } from "./core/space/space-meter.ts";

@@ -1,5 +1,6 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
+export { DEFAULT_RETENTION, readOrigins } from "@caucus/kv";
 export {
   ETCD_USERS,
   lockDelayMsOf,
@@ -20,6 +21,7 @@ export type { RequestTicket } from "./api/kv-service.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
+export { asConsulArchive } from "./backup/archive/consul-archive.ts";
 export { withBackupState } from "./backup/open-backup.ts";
 export {
   type Followed,

@@ -124,3 +124,33 @@ it("K115: a larger value is refused by its level, until the last member is upgra
     assert.equal(await get(node, "a"), value);
   });
 });
+
+it("N260: one held founder keeps the level down; once it has risen, a held node still starts", async () => {
+  await withNodes(2, async (nodes) => {
+    const [first, second] = nodes;
+    const heldLevel = KNOWN_STATE_LEVEL - 1;
+    const join = nodes.map((node) => node.address);
+    // Either node may be the one that writes the first entries.
+    for (const held of nodes) {
+      for (const node of held === first ? [] : nodes) await node.stop().then(() => node.wipe());
+      await Promise.all(
+        nodes.map((node) => node.start({ join, heldLevel: node === held ? heldLevel : undefined })),
+      );
+      await until(
+        () =>
+          held.service.status().peers.some((peer) => peer.knownStateLevel === KNOWN_STATE_LEVEL),
+        () => "the other node has reported its level",
+      );
+      await put(held, "a", "1");
+      await hasLevel(nodes, heldLevel);
+    }
+    await second.stop();
+    await second.start({ heldLevel: undefined });
+    await hasLevel(nodes, KNOWN_STATE_LEVEL);
+    await second.stop();
+    await second.start({ heldLevel });
+    await isReady(second);
+    assert.equal(await get(second, "a"), "1");
+    assert.match(second.service.readiness().reasons.join(), /came too late/);
+  });
+});

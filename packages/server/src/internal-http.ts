@@ -6,6 +6,7 @@ export { ArrivingBody } from "./http/bodies/arriving-body.ts";
 export { hasBody, limitBodies, SMALL_BODY_BYTES } from "./http/bodies/body-limits.ts";
 export { acceptAnyBodyAsJson, acceptJsonBodies, readJsonBody } from "./http/bodies/json-body.ts";
 export { acceptAnyBytes } from "./http/bodies/receive-body.ts";
+export { backupsOf, sendBackup } from "./http/bodies/send-backup.ts";
 export {
   ERROR_TO_STATUS,
   fastifyErrorCode,

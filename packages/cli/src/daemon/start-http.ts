@@ -38,6 +38,7 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
   for (const warning of ofEngine) logger.warn(warning);
   const warnings = (): readonly string[] => [
     ...ofEngine,
+    ...(options.warnings?.() ?? []),
     ...(files?.warnings() ?? []),
     ...(options.audit?.log.warnings() ?? []),
   ];

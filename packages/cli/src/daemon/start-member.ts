@@ -71,6 +71,7 @@ export async function startMember(
       service: node.service,
       access: node.access,
       backups: node.backups,
+      warnings: () => schedule?.warnings() ?? [],
       metrics: node.metrics,
       slices: node.slices,
       listenOption: sharesPort(settings) ? "--listen" : "--api-addr",

@@ -41,6 +41,8 @@ const MEMBER_FLAGS = [
   "auditFile",
   "auditRequired",
   "backupDir",
+  "backupCommand",
+  "holdStateLevel",
   "etcdAddr",
 ] as const;
 
@@ -162,6 +164,7 @@ export function resolveMemberSettings(
       join,
       bootstrap: flags.bootstrap ?? isFirst(flags),
       bootstrapExpect: flags.bootstrapExpect,
+      heldLevel: flags.holdStateLevel,
       ...pickDeclared(NODE_OPTIONS, flags),
       autopilot: pickDeclared(AUTOPILOT_OPTIONS, flags),
       raft: { ...pickDeclared(RAFT_OPTIONS, flags), heartbeatIntervalMs: flags.heartbeatMs },

@@ -19,6 +19,7 @@ import type { LogFormat } from "../framework/console-logger.ts";
 import { AUDIT_SCHEMA, type AuditFlags } from "./audit-schema.ts";
 import { BACKUP_SCHEMA, type BackupFlags } from "./backup-schema.ts";
 import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
+import { HELD_LEVELS } from "./held-levels.ts";
 import { JWT_SCHEMA, type JwtFlags } from "./jwt-schema.ts";
 import { CONSUL_SCHEMA, type ConsulFlags } from "./protocols/consul-schema.ts";
 import { DNS_SCHEMA, type DnsFlags } from "./protocols/dns-schema.ts";
@@ -63,6 +64,7 @@ export interface IdentityFlags {
 export interface ClusterFlags extends AutopilotConfig {
   readonly dataDir: string | undefined;
   readonly storage: "auto" | "rocksdb" | "lmdb" | "memory";
+  readonly holdStateLevel: number | undefined;
   readonly maxOpenFiles: number | undefined;
   /** Undefined: not set. Empty: there is no node to join. */
   readonly join: readonly string[] | undefined;
@@ -177,6 +179,12 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
     choices: ["auto", "rocksdb", "lmdb", "memory"],
     default: "auto",
     doc: "Where to keep the log and the data. auto is the engine of the data directory; for a new one, rocksdb where it can run and sync fully, otherwise lmdb. memory loses everything when the process ends.",
+  },
+  holdStateLevel: {
+    type: "integer",
+    ...HELD_LEVELS,
+    defaultText: "the level rises once all members know a higher one",
+    doc: "Keeps the state level of the cluster from rising above this, so that all members can return to their previous version: 11 for 0.5.0. Give it to every member, from its first start with the new version.",
   },
   diskReserveBytes: declared(
     NODE_OPTIONS.diskReserveBytes,

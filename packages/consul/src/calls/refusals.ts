@@ -21,7 +21,10 @@ const LEFT_OUT: readonly (readonly [path: RegExp, why: string])[] = [
   [/^query\b/, "prepared queries are not supported; use /v1/health/service/NAME with a filter"],
   [/^event\//, "Consul's events are not supported; write a key, and watch it with /api/watch"],
   [/^coordinate\//, "network coordinates are not supported"],
-  [/^snapshot$/, "Consul's snapshots are not supported; use `caucus backup`"],
+  [
+    /^snapshot$/,
+    "a running cluster can only save a snapshot; `caucus restore` makes a new cluster of it",
+  ],
   [
     /^operator\//,
     "of Consul's operator routes, only raft/configuration and autopilot/health are served; use `caucus members`",

@@ -50,7 +50,10 @@ export interface ConsulCall {
 type Handler = (call: ConsulCall) => Promise<unknown>;
 
 export interface ConsulRoute
-  extends Pick<RouteShorthandOptions, "access" | "bodyLimit" | "config" | "onRequest">,
+  extends Pick<
+      RouteShorthandOptions,
+      "access" | "bodyLimit" | "config" | "exposeHeadRoute" | "onRequest"
+    >,
     Pick<RelayedRoute, "onlyReads"> {
   /** The parameters that it honours, besides those of all routes. */
   readonly takes?: readonly string[];
@@ -119,6 +122,7 @@ export class ConsulRoutes {
       url: `${this.#prefix}/v1/${path}`,
       access,
       onRequest,
+      ...(route.exposeHeadRoute === false && { exposeHeadRoute: false }),
       ...(bodyLimit === undefined ? {} : { bodyLimit }),
       config: {
         ...config,

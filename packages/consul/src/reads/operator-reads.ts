@@ -1,7 +1,10 @@
-/** `GET /v1/operator/…`: the members of Raft and their health. An agent passes these on to a member. */
+/** What operators read: a snapshot, the members of Raft and their health. An agent passes these on to a member. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { GossipedNode, NodeStatus } from "@caucus/node";
-import { raftStatus } from "@caucus/server/internal/http";
+import { asConsulArchive } from "@caucus/node/internal";
+import { backupsOf, raftStatus, sendBackup } from "@caucus/server/internal/http";
+import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import type { ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { namedMembers } from "./cluster-reads.ts";
 
@@ -23,6 +26,15 @@ interface Health {
 }
 
 export function registerOperatorReads(routes: ConsulRoutes, context: ConsulContext): void {
+  const ofBackup = { access: "backup", config: {}, exposeHeadRoute: false } as const;
+  routes.add("GET snapshot", ofBackup, async (call) => {
+    const backup = await backupsOf(context.config).open(readOptionsOf(call));
+    const { manifest } = backup;
+    tellIndex(call, context, manifest.revision);
+    return sendBackup(call.reply, backup, context.config, (bytes) =>
+      asConsulArchive(bytes, manifest),
+    );
+  });
   const ofCluster = { access: "cluster:view", config: {} } as const;
   routes.add("GET operator/raft/configuration", ofCluster, async () => {
     const status = raftStatus(context.node);

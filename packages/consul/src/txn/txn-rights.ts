@@ -19,7 +19,7 @@ import { whileLed } from "../calls/waiting.ts";
 type Readable = RestrictedTxn["readable"];
 
 const DENIED = "Permission denied";
-const DENIED_IN_PART = `${DENIED}: below state level ${STATE_LEVEL.guards}, a transaction that writes can get only a tree that its token may read whole`;
+const DENIED_IN_PART = `${DENIED}: below state level ${STATE_LEVEL.guards}, a transaction that writes can get only a tree that its token may read whole; see caucus cluster upgrade status`;
 
 /** The keys that the client may read; undefined unless it has a token of Consul, and gets others too. */
 export async function restrictionOf(

@@ -5,7 +5,7 @@
  */
 import { assertNever, CaucusError } from "@caucus/base";
 import type { RefusedResult, RevisionProblem } from "@caucus/kv";
-import { isSpaceRefusal } from "@caucus/kv/internal";
+import { isSpaceRefusal, withHigherLimit } from "@caucus/kv/internal";
 import type { ChangeOutcome, Doubt, ReadOutcome, TransferOutcome } from "@caucus/raft";
 import type { WriteDoubt, WriteRefusal, WriteReply } from "@caucus/rpc";
 import { PUTS_REFUSED } from "./disk-words.ts";
@@ -99,7 +99,8 @@ function doubtText(reason: WriteDoubt, who: string): string {
  * command has had no effect.
  */
 export function commandError(refusal: RefusedResult): CaucusError {
-  const { message, reason } = refusal;
+  const { reason } = refusal;
+  const message = withHigherLimit(refusal.message);
   if (isSpaceRefusal(refusal))
     return new CaucusError("disk_full", message, { ...NOT_APPLIED, reason: "deletion_too_large" });
   switch (reason) {

@@ -6,6 +6,7 @@ import type {
   NodeCallHandler,
   PromiseReply,
 } from "@caucus/rpc";
+import { reportedLevel } from "../upkeep/state-level/level-hold.ts";
 import type { ActiveMember } from "./active-member.ts";
 import type { LocalNode } from "./phases/local-node.ts";
 
@@ -28,7 +29,7 @@ export function createNodeCallHandler(
       const who = {
         member: self,
         cluster,
-        stateLevel: node.stateLevel,
+        stateLevel: reportedLevel(node),
         yieldsTo: shutdown.yielding?.to,
         ended: ended.all,
         origins: lifecycle.active?.clusterMonitor.origins ?? [],

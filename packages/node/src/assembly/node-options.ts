@@ -87,6 +87,8 @@ export interface NodeOptions extends DeprecatedNodeOptions {
    * a lower level the node behaves like an older build, which simulations need.
    */
   readonly stateLevel?: number | undefined;
+  /** @internal N260: the node keeps its cluster from rising above this level, but accepts a higher one. */
+  readonly heldLevel?: number | undefined;
   /**
    * Whether this node, when it leads, makes its cluster refuse writes without a principal, for good.
    * Default: whether `security` is in mode `required`.
@@ -115,6 +117,8 @@ export interface NodeConfig extends NodeLimits {
   readonly logger: Logger;
   readonly version: string;
   readonly stateLevel: number;
+  /** @internal */
+  readonly heldLevel?: number | undefined;
   readonly requiresAuth: boolean;
 }
 
@@ -173,6 +177,7 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     logger: options.logger ?? silentLogger,
     version: options.version ?? "unknown",
     stateLevel: options.stateLevel ?? KNOWN_STATE_LEVEL,
+    heldLevel: options.heldLevel,
     requiresAuth: options.requiresAuth ?? options.security?.mode === "required",
   };
 }

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { CaucusError } from "@caucus/base";
+import { describeUnknownLevel, readStateLevel } from "@caucus/kv";
 import { type OpenedStorage, openMemoryStorage, openStorage } from "@caucus/storage";
 import { GrpcNodeRpc } from "../runtime/node-rpc.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -18,6 +19,10 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   let node: ClusterNode | undefined;
   const storage = await openConfigured(config, (error) => node?.poison(error));
   try {
+    // Decoding a newer state would fail as if it were damaged.
+    const level = readStateLevel(storage.stateStore);
+    if (level > config.stateLevel)
+      throw new CaucusError("unsupported", describeUnknownLevel(level, config.stateLevel));
     const openRpc: Runtime["openRpc"] = (rpc) =>
       new GrpcNodeRpc(rpc, config.raft.electionTimeoutMs);
     node = new ClusterNode(config, storage, { ...SYSTEM_RUNTIME, openRpc });

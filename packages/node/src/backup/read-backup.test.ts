@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
-import { deflateRawSync } from "node:zlib";
+import { deflateRawSync, gunzipSync, gzipSync } from "node:zlib";
 import {
   applyEnvelope,
   type BackupPage,
@@ -15,6 +16,7 @@ import {
 import { openMemoryStorage } from "@caucus/storage";
 import { assertDamageIsFound, frameOffsets, inPieces } from "../../testing/backup-damage.ts";
 import { encodePages } from "../readers/backup-pages.ts";
+import { asConsulArchive } from "./archive/consul-archive.ts";
 import { type BackupManifest, encodeFrame, formatAt, magicOf } from "./backup-format.ts";
 import { readBackup } from "./read-backup.ts";
 import { restoreInto } from "./restore-backup.ts";
@@ -118,6 +120,24 @@ test("a backup is read in the wrapping of etcdctl, of which every byte counts", 
       [Buffer.concat([file, Buffer.of(0)]), /continues after its trailer/],
     ];
     for (const [bytes, reason] of cases) await assert.rejects(readBackup(inPieces(bytes)), reason);
+  }
+});
+
+test("a backup is read in Consul's archive and in gzip, unless that is cut or altered", async () => {
+  const backup = await backupOf({ ...MANIFEST, filler: "x".repeat(512) } as BackupManifest);
+  const pieces = Readable.from([backup.subarray(0, 512), backup.subarray(512)]);
+  const archive = await buffer(asConsulArchive(pieces, MANIFEST));
+  for (const file of [archive, gunzipSync(archive), gzipSync(backup)]) {
+    for (const source of [
+      inPieces(file),
+      Readable.from([...file].map((byte) => Uint8Array.of(byte))),
+    ])
+      assert.equal((await readBackup(source)).bytes, backup.length);
+  }
+  for (let at = archive.length - 1; at > 20; at -= 61) {
+    const altered = archive.map((byte, index) => (index === at ? ~byte : byte));
+    for (const file of [altered, archive.subarray(0, at)])
+      await assert.rejects(readBackup(inPieces(file)), /the backup fails at offset/);
   }
 });
 

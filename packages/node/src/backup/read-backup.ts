@@ -10,6 +10,7 @@ import {
   type StateRecord,
 } from "@caucus/kv";
 import { type Fields, parseJson, problemWith } from "../admin/json-fields.ts";
+import { unwrapped } from "./archive/consul-archive.ts";
 import {
   type BackupManifest,
   type BackupTrailer,
@@ -73,7 +74,7 @@ async function withFrames<Result>(
   source: AsyncIterable<Uint8Array>,
   read: (frames: FrameReader, manifest: BackupManifest, format: number) => Promise<Result>,
 ): Promise<Result> {
-  const pieces = source[Symbol.asyncIterator]();
+  const pieces = unwrapped(source);
   const frames = new FrameReader(pieces);
   try {
     const format = await frames.begin();
@@ -85,7 +86,7 @@ async function withFrames<Result>(
       `the backup fails at offset ${frames.offset}: ${printable(thrown.message)}`,
     );
   } finally {
-    await pieces.return?.();
+    await pieces.return(undefined);
   }
 }
 

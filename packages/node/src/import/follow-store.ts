@@ -48,6 +48,8 @@ export type FollowState =
   | { readonly kind: "written"; readonly keys: readonly string[] };
 
 export interface FollowOptions {
+  /** The state level of the copy. Default: the newest. */
+  readonly level?: number | undefined;
   readonly signal: AbortSignal;
   onState(state: FollowState): void;
   /** Whether the operator has said, since the last call, that the writers have stopped. */
@@ -98,7 +100,7 @@ class Follower {
       this.#options.onState({ kind: "copying", keys: this.#copy.keys, total, behind });
     }
     // Whatever does not fit must show while the writers still run.
-    await readRest(this.#source, this.#copy.held, this.#copy.problems());
+    await readRest(this.#source, this.#copy.held, this.#copy.problems(), this.#options.level);
     await this.#compareCounts();
   }
 
@@ -125,7 +127,12 @@ class Follower {
     const { cluster } = await this.#compareCounts(late);
     await Promise.all([quiet, this.#source.prepare()]);
     await this.#catchUp(late);
-    const rest = await readRest(this.#source, this.#copy.held, this.#copy.problems());
+    const rest = await readRest(
+      this.#source,
+      this.#copy.held,
+      this.#copy.problems(),
+      this.#options.level,
+    );
     const keys = await late.writtenKeys(this.#source);
     if (keys.length > 0) {
       onState({ kind: "written", keys });

@@ -19,6 +19,8 @@ export interface ImportSource extends SourceOfRest {
 }
 
 export interface ImportOptions {
+  /** @internal The state level of the copy. Default: the newest. */
+  readonly level?: number | undefined;
   readonly signal: AbortSignal;
   onProgress(step: "checked" | "copied" | "compared", keys: number, total: number): void;
 }
@@ -102,7 +104,7 @@ async function read(
   return { keys, digest: hash.digest("hex"), held };
 }
 
-async function check(source: ImportSource, { onProgress }: ImportOptions): Promise<Survey> {
+async function check(source: ImportSource, { level, onProgress }: ImportOptions): Promise<Survey> {
   const { cluster, keys: total, revision } = await source.head();
   const problems = new Problems();
   const { digest, held, keys } = await read(source.pages(revision, false), problems, (done) =>
@@ -110,7 +112,14 @@ async function check(source: ImportSource, { onProgress }: ImportOptions): Promi
   );
   if (keys !== total && source.lacksHistory !== true)
     throw new CaucusError("internal", `the source has counted ${total} keys, but sent ${keys}`);
-  return { cluster, revision, keys, digest, held, ...(await readRest(source, held, problems)) };
+  return {
+    cluster,
+    revision,
+    keys,
+    digest,
+    held,
+    ...(await readRest(source, held, problems, level)),
+  };
 }
 
 async function copy(

@@ -16,7 +16,7 @@ export interface ReplayedSource extends SourceOfRest {
 export function replayStore(
   source: ReplayedSource,
   target: StagingOptions,
-  { signal }: Pick<ImportOptions, "signal">,
+  { level, signal }: Pick<ImportOptions, "level" | "signal">,
 ): Promise<Imported> {
   return createStorage(target, async (storage) => {
     const copy = await StoreCopy.begin(storage);
@@ -27,7 +27,7 @@ export function replayStore(
       await copy.change(next.value);
     }
     const revision = next.value;
-    const rest = await readRest(source, copy.held, copy.problems());
+    const rest = await readRest(source, copy.held, copy.problems(), level);
     // The file does not name its cluster.
     const created = await copy.finish(0n, revision, rest);
     return {

@@ -8,6 +8,7 @@ import {
   ImportedState,
   KEY_BYTES_MAX,
   type KeyRecord,
+  KNOWN_STATE_LEVEL,
   LEASE_TTL_MIN_MS,
   PendingState,
 } from "@caucus/kv";
@@ -42,6 +43,7 @@ export interface SourceOfRest {
 
 /** The same, once it is read and known to fit. */
 export interface Rest extends SourceRights {
+  readonly level: number;
   readonly leases: readonly { readonly lease: bigint; readonly ttlMs: number }[];
   readonly registrations: readonly RegistryCommand[];
 }
@@ -54,6 +56,7 @@ export async function readRest(
   source: SourceOfRest,
   held: Held,
   problems: Problems,
+  level: number = KNOWN_STATE_LEVEL,
 ): Promise<Rest> {
   const { isGuarded = false, records = [] } = (await source.rights?.()) ?? {};
   const ids = [...new Set([...held.keys(), ...(await source.leases())])].filter((id) => id !== 0n);
@@ -69,9 +72,11 @@ export async function readRest(
     const name = (): string => `the lease ${BigInt.asIntN(64, one.lease).toString(16)}`;
     problems.add(ImportedState.leaseProblem(one, keys, bytes), name);
   }
-  const rest = { isGuarded, records, leases, registrations: source.registrations ?? [] };
+  const rest = { level, isGuarded, records, leases, registrations: source.registrations ?? [] };
   const draft = new PendingState({ get: () => undefined, scan: () => [] });
-  new ImportedState().begin(draft, 1, []);
+  const imported = new ImportedState();
+  imported.level = level;
+  imported.begin(draft, 1, []);
   putRest(draft, rest, problems);
   problems.throwIfAny();
   return rest;
@@ -162,6 +167,7 @@ export class StoreCopy {
   async finish(cluster: bigint, revision: number, rest: Rest): Promise<NewCluster> {
     const problems = this.problems();
     await this.#builder.change((state) => {
+      this.#imported.level = rest.level;
       this.#imported.begin(state, revision, rest.leases);
       putRest(state, rest, problems);
       problems.throwIfAny();

@@ -19,6 +19,8 @@ export interface NodeContext {
   readonly state: StateStore;
   /** The newest state level that this node accepts. */
   readonly stateLevel: number;
+  /** @internal The level above which this node does not let its cluster rise. */
+  readonly heldLevel?: number | undefined;
   readonly deadlines: Deadlines;
   readonly stalls: StallMonitor;
   readonly slices: TimeSlices;

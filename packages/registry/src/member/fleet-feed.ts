@@ -59,7 +59,7 @@ export class FleetFeed {
     // An older leader would mark such an agent down between two of its renewals.
     if (access.level < STATE_LEVEL.fleets)
       throw unavailable(
-        `the cluster is at state level ${access.level}, and agents without gossip need ${STATE_LEVEL.fleets}; see caucus upgrade`,
+        `the cluster is at state level ${access.level}, and agents without gossip need ${STATE_LEVEL.fleets}; see caucus cluster upgrade status`,
       );
     const isNew = mustLoad(cursor, readRegistryHead(access.view().state));
     // With an empty page, the agent asks again.

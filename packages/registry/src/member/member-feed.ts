@@ -51,7 +51,7 @@ export class MemberFeed {
     const level = readStateLevel(access.view().state);
     if (level >= STATE_LEVEL.registry) return cluster;
     throw unavailable(
-      `the cluster is at state level ${level}, and the registry begins at ${STATE_LEVEL.registry}; see caucus upgrade`,
+      `the cluster is at state level ${level}, and the registry begins at ${STATE_LEVEL.registry}; see caucus cluster upgrade status`,
     );
   }
 

@@ -59,6 +59,6 @@ export function newClusterText(
     "Start it, let the others join with empty directories, and restart the clients:",
     `  caucus node --id ${label} --data-dir ${directory} --listen HOST:PORT${flags}`,
     `  caucus node --id N --data-dir EMPTY --listen … --join HOST:PORT${flags}`,
-    "Options are not part of the data: add those that your clients need, such as --etcd-addr or --dns-addr.",
+    "Options are not part of the data: add those that you need, such as --etcd-addr, --dns-addr or --hold-state-level.",
   ].join("\n");
 }

@@ -8,7 +8,7 @@ const STATUS: CliCommand = defineCommand<ClientFlags>({
   name: "cluster upgrade status",
   summary: "shows the state level of the cluster, and which members hold it back",
   about: [
-    "New kinds of commands are used only from the next state level on. The level rises by itself once every member runs a version that knows it. Until then you can return each node to its old version.",
+    "New kinds of commands are used only from the next state level on. The level rises by itself once every member runs a version that knows it, and none has --hold-state-level. Until then you can return each node to its old version.",
   ],
   schema: CLIENT_SCHEMA,
   async run(flags, context) {

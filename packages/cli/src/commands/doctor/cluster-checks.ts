@@ -20,6 +20,7 @@ import {
   checkRestart,
   checkRuntime,
   checkSpace,
+  warningsOf,
 } from "./node-checks.ts";
 import type { Survey, SurveyedNode } from "./survey.ts";
 import { checkTables } from "./table-checks.ts";
@@ -38,7 +39,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     identity: checkIdentity(survey),
     health: [...each(checkHealth), ...checkAnswers(survey)],
     quorum: checkQuorum(survey),
-    versions: checkVersions(survey),
+    versions: [...checkVersions(survey), ...each(warningsOf("versions"))],
     runtime: each(checkRuntime),
     settings: checkSettings(survey),
     certificates: each(checkCertificates),
@@ -49,7 +50,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     "disk-space": each(checkSpace),
     "open-files": each(checkOpenFiles),
     tables: checkTables(survey.nodes.map(({ metrics }) => metrics)),
-    backup: checkBackup(survey),
+    backup: [...checkBackup(survey), ...each(warningsOf("backup"))],
     restart: each(checkRestart),
   });
 }

@@ -24,15 +24,28 @@ const KEEPS_OLD_FILE = "; the node keeps using what it had";
 const TOLD_BY_METRICS =
   /^the (disk of this node is|clock of this node is|\w+ certificate expire|table \w+ is over|gossip table is)/;
 
+/** The warnings of a node that belong to another check than its health. Each ends with its advice. */
+const OF_CHECK = { versions: "--hold-state-level ", backup: "--backup-dir " } as const;
+
+export function warningsOf(check: keyof typeof OF_CHECK): (node: SurveyedNode) => Verdict[] {
+  return ({ readiness }) =>
+    readiness.reasons
+      .filter((reason) => reason.startsWith(OF_CHECK[check]))
+      .map((reason) => {
+        const [text = "", ...advice] = reason.split("; ");
+        return warning(text, advice.join("; "));
+      });
+}
+
 /** A member of 0.5.0 gives the bare reason. */
 const HAS_EXPIRED = /^(credential|jwt)_expired$| has expired(:|$)/;
 
 export function checkHealth({ metrics, readiness, view, whyNoMetrics }: SurveyedNode): Verdict[] {
   const advice = `see "caucus cluster explain", the node's log and docs/operating/troubleshooting.md`;
   const { ready, reasons } = readiness;
-  const untold = reasons.filter(
-    (reason) => whyNoMetrics !== undefined || !TOLD_BY_METRICS.test(reason),
-  );
+  const untold = reasons
+    .filter((reason) => !Object.values(OF_CHECK).some((start) => reason.startsWith(start)))
+    .filter((reason) => whyNoMetrics !== undefined || !TOLD_BY_METRICS.test(reason));
   const verdicts = ready
     ? [ok(`ready, as ${view.node.role}`), ...untold.map((reason) => warning(reason, advice))]
     : [problem(`not ready: ${reasons.join("; ")}`, advice)];

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { ExitError, systemCode } from "../../framework/command/exit-codes.ts";
 import type { Environment } from "../../framework/config/read-environment.ts";
-import { killAfter, signalGroup, spawnWatched, type Watched } from "./watchdog.ts";
+import { killAfter, signalGroup, spawnWatched, type Watched } from "../../framework/watchdog.ts";
 
 /** How often the processes are looked for while they are being stopped, and the lease at other times. */
 const LOOK_EVERY_MS = 20;

@@ -11,12 +11,16 @@ import {
   makeDirectory,
   type RunningNode,
   readBackup,
+  readManifest,
   STATE_LEVEL,
 } from "@caucus/node";
+import { readOrigins } from "@caucus/node/internal";
 import { systemCode } from "../../framework/command/exit-codes.ts";
 import type { BackupSettings } from "../../options/backup-schema.ts";
+import { runBackupCommand } from "./backup-command.ts";
 import { saveBackup } from "./backup-file.ts";
 import {
+  abandonedFile,
   backupName,
   isBackupDue,
   isProofDue,
@@ -26,6 +30,7 @@ import {
 } from "./schedule-rules.ts";
 
 const LOOK_EVERY_MS = 250;
+const LIST_EVERY_MS = 60_000;
 
 export class BackupSchedule {
   readonly #settings: BackupSettings;
@@ -33,6 +38,8 @@ export class BackupSchedule {
   readonly #logger: Logger;
   readonly #label: number;
   readonly #stopping = new AbortController();
+  #warning: string | undefined;
+  #nextListMs = 0;
 
   constructor(
     settings: BackupSettings,
@@ -51,6 +58,10 @@ export class BackupSchedule {
     this.#stopping.abort();
   }
 
+  warnings(): readonly string[] {
+    return this.#warning === undefined ? [] : [this.#warning];
+  }
+
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
     while (!signal.aborted) {
@@ -65,6 +76,7 @@ export class BackupSchedule {
 
   async #look(): Promise<void> {
     const { access, backups, service } = this.#node;
+    if (performance.now() >= this.#nextListMs) await this.#warnOfAbandoned();
     const view: ScheduleView = { ...this.#settings, label: this.#label, nowMs: access.dateMs() };
     if (isProofDue(backups.status(), view)) {
       await access.catchUp();
@@ -82,6 +94,26 @@ export class BackupSchedule {
       if (isOwn)
         await this.#record(`save a backup in ${this.#settings.directory}`, this.#save(view));
     }
+  }
+
+  /** After the loss of all disks, a cluster starts empty and ready. Only its backups show the loss. */
+  async #warnOfAbandoned(): Promise<void> {
+    const { access, service } = this.#node;
+    const { directory, everyMs } = this.#settings;
+    const { cluster } = service.status();
+    if (cluster === undefined) return;
+    // A member that has just joined does not yet know from which clusters its own was restored.
+    await access.catchUp();
+    this.#nextListMs = performance.now() + Math.min(everyMs, LIST_EVERY_MS);
+    // The next backup reports a directory that can't be read.
+    const names = await readdir(directory).catch(() => []);
+    const name = abandonedFile(names, cluster, readOrigins(access.view().state));
+    const warning =
+      name &&
+      `--backup-dir has backups of an earlier cluster, from which this one was not restored; if data was lost, restore ${name}, and otherwise move them away`;
+    if (warning !== undefined && warning !== this.#warning)
+      this.#logger.warn(warning, { directory });
+    this.#warning = warning;
   }
 
   async #record(task: string, work: Promise<Partial<BackupStatus>>): Promise<void> {
@@ -106,14 +138,50 @@ export class BackupSchedule {
       this.#stopping.signal,
     ).finally(backup.close);
     this.#logger.info("saved a backup", { file, bytes, notCompared });
+    await this.#runCommand(file, backup.manifest);
     const saved = { succeededAtMs: nowMs, label, file, revision, bytes };
     const damage = await this.#setDamagedAside(backup.manifest);
+    let hasWayBack = false;
     for (const name of surplusFiles(await readdir(directory), backup.manifest, keep)) {
+      if (!hasWayBack && (await this.#isOfEarlierLevel(name, backup.manifest))) {
+        hasWayBack = true;
+        continue;
+      }
       await rm(join(directory, name), { force: true }).catch((error: Error) => {
         this.#logger.warn(withDenial(`an old backup can't be deleted: ${error.message}`, error));
       });
     }
     return { ...saved, ...(damage === undefined ? { error: "" } : this.#failure(damage)) };
+  }
+
+  /**
+   * A failed attempt is repeated each minute. Its file replaces that of the failure before, so that an
+   * outage of the command neither fills the disk nor pushes out older backups.
+   */
+  async #runCommand(file: string, { cluster }: BackupManifest): Promise<void> {
+    const { command, directory } = this.#settings;
+    const unsent = join(directory, `caucus-${cluster}.unsent`);
+    try {
+      if (command) await runBackupCommand(command, file, this.#logger, this.#stopping.signal);
+    } catch (thrown) {
+      // The command may have removed the file, and its own failure says more.
+      await rename(file, unsent).catch(() => {});
+      throw thrown;
+    }
+    await rm(unsent, { force: true });
+  }
+
+  /** N261: only such a backup leads back to the version before an upgrade. */
+  async #isOfEarlierLevel(name: string, newest: BackupManifest): Promise<boolean> {
+    if (!name.endsWith(".backup")) return false;
+    return await readManifest(createReadStream(join(this.#settings.directory, name))).then(
+      ({ stateLevel }) => stateLevel < newest.stateLevel,
+      (thrown: unknown) => {
+        // A passing failure, such as a lack of file descriptors, must not cost that backup.
+        if (!/^(|EACCES|EIO|EISDIR|ENOENT)$/.test(systemCode(thrown) ?? "")) throw thrown;
+        return false;
+      },
+    );
   }
 
   /**

@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type BackupStatus, NO_BACKUPS } from "@caucus/node";
-import { backupName, isBackupDue, isProofDue, surplusFiles } from "./schedule-rules.ts";
+import {
+  abandonedFile,
+  backupName,
+  isBackupDue,
+  isProofDue,
+  surplusFiles,
+} from "./schedule-rules.ts";
 
 const DAY_MS = 86_400_000;
 const THEN_MS = Date.UTC(2027, 0);
@@ -48,4 +54,16 @@ test("retention takes the oldest backups and stale parts, and nothing of anybody
   const surplus = [`${at(50, -1)}.0123abcd.part`, at(20, -2), at(9, 365)];
   assert.deepEqual(surplusFiles([...kept, ...surplus].sort(), newest, 2), surplus);
   assert.deepEqual(surplusFiles([at(100, 0), at(100, 1)], newest, 1), [at(100, 1)]);
+});
+
+test("N263: backups are abandoned unless their cluster goes on, or this one was restored from there", () => {
+  const [own, other] = ["a".repeat(32), "b".repeat(32)];
+  const at = (cluster: string, days: number): string =>
+    backupName({ cluster, revision: 1, createdAtMs: THEN_MS + days * DAY_MS });
+  const old = [at(other, 2), at(other, 1), "notes.txt"];
+  assert.equal(abandonedFile(old, own, []), at(other, 2));
+  assert.equal(abandonedFile([...old, at(own, 3)], own, ["c".repeat(32)]), at(other, 2));
+  assert.equal(abandonedFile([...old, at(own, 3), at(other, 4)], own, []), undefined);
+  assert.equal(abandonedFile(old, own, [other]), undefined);
+  assert.equal(abandonedFile([at(own, 3)], own, []), undefined);
 });

@@ -57,6 +57,30 @@ export function backupName({ cluster, createdAtMs, revision }: Named): string {
   return `caucus-${cluster}-${date}-r${revision}.backup`;
 }
 
+/**
+ * N263: the newest backup of another cluster that this one seems to have replaced, without being
+ * restored from a cluster whose backups are here. A neighbour that still runs has later backups than
+ * this cluster's first.
+ */
+export function abandonedFile(
+  names: readonly string[],
+  cluster: string,
+  origins: readonly string[],
+): string | undefined {
+  const files = names
+    .flatMap((name) => {
+      const [, owner, date] = /^caucus-([\da-f]{32})-(\d{8}T\d{6}Z)-r\d+\.backup$/.exec(name) ?? [];
+      return owner && date ? { name, owner, date } : [];
+    })
+    .sort((a, b) => a.date.localeCompare(b.date));
+  if (files.some(({ owner }) => origins.includes(owner))) return undefined;
+  const first = files.find(({ owner }) => owner === cluster);
+  const running = new Set(
+    files.filter(({ date }) => first && date > first.date).map(({ owner }) => owner),
+  );
+  return files.findLast(({ owner }) => owner !== cluster && !running.has(owner))?.name;
+}
+
 /** This cluster's backup before `newest`. */
 export function previousFile(names: readonly string[], newest: Named): string | undefined {
   return surplusFiles(names, newest, 1).find((name) => name.endsWith(".backup"));

@@ -38,6 +38,9 @@ export class ImportedState {
   readonly #claims = new Map<string, Claim>();
   readonly #held = new Map<bigint, Held>();
 
+  /** @internal The state level that `begin` sets. */
+  level: number = KNOWN_STATE_LEVEL;
+
   /** Why a state can't have this key. */
   static keyProblem({ key, record }: KeyEntry): string | undefined {
     return validateCommand({ kind: "put", key, value: record.value });
@@ -59,7 +62,7 @@ export class ImportedState {
   /** `state` has nothing but keys, and none was written after `revision`. */
   begin(state: PendingState, revision: number, leases: readonly ImportedLease[]): void {
     const history = newHistory(revision);
-    state.counters = { ...state.counters, level: KNOWN_STATE_LEVEL, revision, history };
+    state.counters = { ...state.counters, level: this.level, revision, history };
     for (const { lease, ttlMs } of leases) {
       const command = { kind: "grant-lease", lease, ttlMs } as const;
       state.counters = execute(state, state.counters, command).counters;
@@ -129,7 +132,7 @@ export class ImportedState {
 
 /** Executes a command on services or rights in a state that has begun. Returns why it can't, if so. */
 export function importCommand(state: PendingState, command: Command): string | undefined {
-  const problem = validateCommand(command);
+  const problem = validateCommand(command, state.counters.level);
   if (problem !== undefined) return problem;
   const { counters, result } = execute(state, state.counters, command);
   state.counters = counters;

@@ -35,6 +35,17 @@ export function registryCapacity(level: number): Readonly<Record<"nodes" | "inst
   return level < STATE_LEVEL.fleets ? { nodes: 5_000, instances: 50_000 } : LIMITS;
 }
 
+/** Adds to a refusal that a later level allows more. Apply can't, because its results are the same in all builds. */
+export function withHigherLimit(refusal: string): string {
+  const { instances, nodes } = registryCapacity(STATE_LEVEL.registry);
+  const later = `more from state level ${STATE_LEVEL.fleets} on (see caucus cluster upgrade status)`;
+  if ([`${nodes} nodes`, `${instances} instances`].some((full) => refusal.startsWith(full)))
+    return `${refusal}; the registry holds ${later}`;
+  return refusal.startsWith(`there must be at most ${LIMITS.checks} checks`)
+    ? `${refusal}; a node, unlike an instance, may have ${later}`
+    : refusal;
+}
+
 export function nodeNameProblem(name: string): Problem {
   if (name.length <= 128 && NODE_NAME.test(name.replaceAll(" ", "-"))) return undefined;
   return `the name of a node must be up to 128 characters of DNS labels: lower-case letters, digits, underscores, and inner hyphens and spaces, not ${quoted(name)}`;

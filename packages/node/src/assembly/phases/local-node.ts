@@ -57,6 +57,7 @@ export function openLocalNode(
   return {
     ...context,
     config,
+    heldLevel: config.heldLevel,
     storage,
     runtime,
     alarm,

@@ -2,6 +2,7 @@ import { listNodes, readLevelReports, readStateLevel } from "@caucus/kv";
 import { type ClusterId, type MemberKey, memberOf } from "@caucus/raft";
 import type { DiscoveredNode, Explanation, MembershipView } from "../../api/kv-service.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
+import { holdWarning } from "../../upkeep/state-level/level-hold.ts";
 import { explainLevel } from "../../upkeep/state-level/level-rules.ts";
 import type { AutopilotLimits } from "./autopilot-options.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
@@ -144,7 +145,8 @@ export class Autopilot {
     const { raft, state } = this.#parts;
     const level = readStateLevel(state);
     const configuration = raft.configuration();
-    return explainLevel({ configuration, level, reports: readLevelReports(state) });
+    const lines = explainLevel({ configuration, level, reports: readLevelReports(state) });
+    return lines.concat(holdWarning(this.#parts) ?? []);
   }
 
   /** Why each learner does not vote; empty if this node does not lead. */

@@ -233,7 +233,10 @@ export class OperatorChanges {
     }
     const objection = objectionToBuild(identity.stateLevel, this.#parts.neededLevel());
     if (objection !== undefined) {
-      throw conflict("state_level", `node ${label} was not added: ${objection}`);
+      throw conflict(
+        "state_level",
+        `node ${label} was not added: ${objection}, and without --hold-state-level`,
+      );
     }
     return identity.member;
   }

@@ -8,6 +8,7 @@ import { assertNever, CaucusError, type Rng } from "@caucus/base";
 import type { ClusterId, Member } from "@caucus/raft";
 import type { BootstrapPromise } from "@caucus/rpc";
 import type { NodeContext } from "../../runtime/node-context.ts";
+import { reportedLevel } from "../../upkeep/state-level/level-hold.ts";
 import { describeMember } from "../autopilot/membership-changes.ts";
 import type { Joiner } from "../join/joiner.ts";
 import type { InitialSettings } from "./bootstrap-log.ts";
@@ -294,11 +295,11 @@ export class Bootstrap {
    * level that all of them know. It rises by itself later.
    */
   async #commonLevel(members: readonly Member[]): Promise<number> {
-    const { self, stateLevel } = this.#parts;
+    const { self } = this.#parts;
     const others = members.filter(({ key }) => key !== self.key);
     const peers = await this.#observer.identify(others.map(({ rpcAddress }) => rpcAddress));
     const levels = peers.map(({ identity }) => Math.max(1, identity?.stateLevel ?? 1));
-    return Math.min(stateLevel, ...levels);
+    return Math.min(reportedLevel(this.#parts), ...levels);
   }
 
   /**

@@ -1,5 +1,6 @@
 import { readLevelReports, readStateLevel } from "@caucus/kv";
 import { type MemberContext, submitAsMember } from "../member-job.ts";
+import { holdWarning, reportedLevel } from "./level-hold.ts";
 import { decideLevel, type LevelView } from "./level-rules.ts";
 
 const LOOK_EVERY_MS = 500;
@@ -19,11 +20,16 @@ export class LevelKeeper {
   /** Resolves when the node stops. */
   async run(): Promise<void> {
     const { raft, rest, signal, sleep } = this.#parts;
+    if (this.warning !== undefined) this.#parts.logger.warn(this.warning);
     while (!signal.aborted) {
       const command = raft.leader() === undefined ? undefined : decideLevel(this.#view());
       if (command !== undefined) await this.#propose(command);
       await (command === undefined ? rest : sleep)(LOOK_EVERY_MS);
     }
+  }
+
+  get warning(): string | undefined {
+    return holdWarning(this.#parts);
   }
 
   /** The level that a new member must know. */
@@ -40,9 +46,7 @@ export class LevelKeeper {
     if (!forward) this.#proposed = command.level;
     const outcome = await submitAsMember(this.#parts, command, forward);
     if (outcome.kind === "applied" && outcome.result.kind === "done") {
-      const done = forward
-        ? "reported the state level that this build knows"
-        : "raised the state level";
+      const done = forward ? "reported the state level of this node" : "raised the state level";
       logger.info(done, { stateLevel: command.level });
     }
     const isOpen = outcome.kind === "failed" && outcome.error.outcome === "unknown";
@@ -50,11 +54,11 @@ export class LevelKeeper {
   }
 
   #view(): LevelView {
-    const { raft, self, state, stateLevel } = this.#parts;
+    const { raft, self, state } = this.#parts;
     return {
       self: self.key,
       isLeader: raft.driver.view().role === "leader",
-      known: stateLevel,
+      known: reportedLevel(this.#parts),
       level: readStateLevel(state),
       reports: readLevelReports(state),
       configuration: raft.configuration(),

@@ -8,7 +8,7 @@ import { type Configuration, type MemberKey, memberOf } from "@caucus/raft";
 export interface LevelView {
   readonly self: MemberKey;
   readonly isLeader: boolean;
-  /** The newest level that this build knows. */
+  /** The newest level that this build knows, or the one at which the node is held. */
   readonly known: number;
   /** The level in force. Like `reports`, it comes from the state as applied on this node. */
   readonly level: number;
@@ -49,7 +49,7 @@ export function explainLevel({
       const known = reports.get(key);
       return known === undefined
         ? `node ${label} has not yet reported which level it knows`
-        : `node ${label} knows only level ${known}: start it with a newer build, or remove it`;
+        : `node ${label} knows only level ${known}: start it with a newer build and without --hold-state-level, or remove it`;
     }),
     "until then, every node can return to its previous build",
   ];

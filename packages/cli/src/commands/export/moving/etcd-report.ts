@@ -1,6 +1,6 @@
 /** What an import from etcd prints: what it has found, what differs, and the command that starts the copy. */
 import type { EtcdRights } from "@caucus/etcd/internal";
-import type { Followed } from "@caucus/node/internal";
+import { DEFAULT_RETENTION, type Followed } from "@caucus/node/internal";
 import { tableText } from "../../client/table-text.ts";
 import { etcdGuards } from "./guards/etcd-guards.ts";
 import {
@@ -9,12 +9,16 @@ import {
   legendLines,
   neededLines,
   noteLines,
+  withHold,
 } from "./guards/member-options.ts";
 import { ONE_DISK } from "./moving.ts";
 
 export type EtcdReport = Followed &
   Guards &
-  Omit<EtcdRights, "records"> & { readonly digest?: string };
+  Omit<EtcdRights, "records"> & {
+    readonly digest?: string;
+    readonly retention: typeof DEFAULT_RETENTION;
+  };
 
 export interface EtcdPlace {
   /** A URL or a path. */
@@ -22,9 +26,14 @@ export interface EtcdPlace {
   readonly directory: string;
 }
 
-export function etcdReport(copied: Followed, rights: EtcdRights): EtcdReport {
+export function etcdReport(copied: Followed, rights: EtcdRights, heldLevel?: number): EtcdReport {
   const { records: _, ...told } = rights;
-  return { ...copied, ...told, ...etcdGuards(rights) };
+  return {
+    ...copied,
+    ...told,
+    ...withHold(etcdGuards(rights), heldLevel),
+    retention: DEFAULT_RETENTION,
+  };
 }
 
 export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
@@ -43,7 +52,11 @@ export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
     ["users", String(report.users.length)],
     ["guarded by", guardText(report)],
   ]);
-  const notes = [...leftBehind.map((what) => `Not copied: ${what}.`), ...noteLines(report)];
+  const notes = [
+    ...leftBehind.map((what) => `Not copied: ${what}.`),
+    ...noteLines(report),
+    historyText(report),
+  ];
   if (created === undefined) {
     const fits = `Everything ${leftBehind.length > 0 ? "else " : ""}fits. Nothing was written.`;
     return [table, ...notes, fits, ...neededLines(report)].join("\n");
@@ -61,6 +74,10 @@ export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
     ...legendLines(report),
     ONE_DISK,
   ].join("\n");
+}
+
+function historyText({ retention: { ageMaxMs, bytesMax, revisionsMax } }: EtcdReport): string {
+  return `The history of etcd is not copied. New history is kept for ${ageMaxMs / 60_000} minutes, up to ${revisionsMax} revisions and ${bytesMax / 2 ** 20} MiB; \`caucus kv retention\` changes that.`;
 }
 
 function guardText({ certificates, hasAuth }: EtcdReport): string {

@@ -15,7 +15,13 @@ import { readCatalog } from "./consul-catalog.ts";
 import { consulKeySource } from "./consul-keys.ts";
 import { ConsulReader } from "./consul-reader.ts";
 import { type ConsulGuards, consulGuards } from "./guards/consul-guards.ts";
-import { flagsText, legendLines, neededLines, noteLines } from "./guards/member-options.ts";
+import {
+  flagsText,
+  legendLines,
+  neededLines,
+  noteLines,
+  withHold,
+} from "./guards/member-options.ts";
 import { type Access, accessOf, type MoveFlags, moving, usage } from "./moving.ts";
 import type { FromConsulFlags } from "./moving-schema.ts";
 
@@ -81,7 +87,7 @@ export async function importFromConsul(
       const { leases: _, ...imported } = await importStore(
         { ...keys, head, registrations, rights: async () => ({ records, isGuarded }) },
         target,
-        options,
+        { ...options, level: flags.holdStateLevel },
       );
       const count = (wanted: string): number =>
         registrations.filter(({ kind }) => kind === wanted).length;
@@ -91,7 +97,7 @@ export async function importFromConsul(
         datacenter,
         nodes: count("claim-node"),
         instances: count("register-instance"),
-        ...guards,
+        ...withHold(guards, flags.holdStateLevel),
         tokens: records.filter(({ name }) => name.startsWith("token/")).length,
         policies: records.filter(({ name }) => name.startsWith("policy/")).length,
         leftBehind: notes.fullLines,

@@ -23,7 +23,7 @@ export async function importEtcdFile(
   flags: MoveFlags,
   context: CommandContext,
 ): Promise<Exit> {
-  const { dataDir, dryRun, id: label, storage: engine } = flags;
+  const { dataDir, dryRun, holdStateLevel: level, id: label, storage: engine } = flags;
   if (dataDir === undefined && !dryRun)
     throw usage(
       "a snapshot of etcd needs --data-dir DIR, which becomes the first node of a new cluster",
@@ -44,11 +44,11 @@ export async function importEtcdFile(
         const database = await EtcdDatabase.open(file, signal, (bytes, total) =>
           bar.update(bytes, total, `read ${(bytes / 2 ** 20).toFixed(1)} MiB`),
         );
-        const copied = await replayStore(database, { directory, label, engine }, { signal });
+        const copied = await replayStore(database, { directory, label, engine }, { level, signal });
         for (const warning of database.warnings())
           context.stderr.write(`caucus: warning: ${warning}\n`);
         const created = dryRun ? undefined : copied.created;
-        return etcdReport({ ...copied, created }, await database.rights());
+        return etcdReport({ ...copied, created }, await database.rights(), level);
       } catch (thrown) {
         const { code, message } = CaucusError.from(thrown);
         if (!(thrown instanceof DecodeError) && code !== "unsupported") throw thrown;

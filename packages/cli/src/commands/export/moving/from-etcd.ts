@@ -40,6 +40,7 @@ export async function importFromEtcd(
   const { directory, target, tls, url } = access;
   const user = await userOf(flags);
   if (flags.follow && target === undefined) throw usage("--follow can't be given with --dry-run");
+  const level = flags.holdStateLevel;
   const place = { source: url, directory };
   const imported = await moving(access, ADVICE, context, async (options, bar) => {
     const { signal } = options;
@@ -59,11 +60,12 @@ export async function importFromEtcd(
       const copied = await (operator && target
         ? followStore(source, target, {
             signal,
+            level,
             onState: operator.onState,
             takeWord: operator.takeWord,
           })
-        : importStore(source, target, options));
-      return etcdReport(copied, await source.rights());
+        : importStore(source, target, { ...options, level }));
+      return etcdReport(copied, await source.rights(), level);
     } finally {
       source.close();
     }

@@ -1,9 +1,11 @@
 import type { OptionSchema } from "../../../framework/command/option-schema.ts";
+import { HELD_LEVELS } from "../../../options/held-levels.ts";
 import { FIRST_NODE_SCHEMA, type FirstNodeFlags } from "../../backup/first-node-schema.ts";
 
 /** The flags of both `caucus import --from-etcd` and `--from-consul`. */
 export interface TargetFlags extends FirstNodeFlags {
   readonly dataDir: string | undefined;
+  readonly holdStateLevel: number | undefined;
 }
 
 export interface FromConsulFlags {
@@ -34,6 +36,12 @@ export const TARGET_SCHEMA: OptionSchema<TargetFlags> = {
     doc: "With --from-etcd, --from-consul or a snapshot of etcd: the data directory of the first node, which must be empty or not exist.",
   },
   ...FIRST_NODE_SCHEMA,
+  holdStateLevel: {
+    type: "integer",
+    ...HELD_LEVELS,
+    defaultText: "the newest",
+    doc: "The state level of the new cluster. Its members need the same option to stay there.",
+  },
 };
 
 export const FROM_CONSUL_SCHEMA: OptionSchema<FromConsulFlags> = {

@@ -19,6 +19,12 @@ export const SECRET_OPTION: MemberOption = {
   legend: "`caucus secret create > SECRET` makes the secret, which all members share.",
 };
 
+/** A member without the hold of the import would raise the level at once. */
+export function withHold<Given extends Guards>(guards: Given, level: number | undefined): Given {
+  if (level === undefined) return guards;
+  return { ...guards, options: [...guards.options, { flags: `--hold-state-level ${level}` }] };
+}
+
 /** Empty, or with a space in front. */
 export function flagsText({ options }: Guards): string {
   return options.map(({ flags }) => ` ${flags}`).join("");

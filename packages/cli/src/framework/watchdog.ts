@@ -1,12 +1,12 @@
-/** If `caucus lock` is killed or hangs, nobody renews the lock. A shell then ends the program that it guards. */
-import { type ChildProcess, spawn } from "node:child_process";
+/** A shell ends a program that must not outlive this process, such as one whose lock nobody would renew. */
+import { type ChildProcess, type IOType, spawn } from "node:child_process";
 import { accessSync, constants, statSync } from "node:fs";
 import { resolve } from "node:path";
-import type { Environment } from "../../framework/config/read-environment.ts";
+import type { Environment } from "./config/read-environment.ts";
 
 export const HAS_GROUPS: boolean = process.platform !== "win32";
 
-const SHELL = "/bin/sh";
+export const SHELL = "/bin/sh";
 
 /**
  * Its input names the process group of the program and, after a minus, that of the current timer. The
@@ -33,18 +33,22 @@ export interface Watched {
  * This process may be killed before it learns the program's id. So the watchdog starts first, and the
  * program begins as a shell that reports its own id, and only then replaces itself.
  */
-export function spawnWatched([file = "", ...args]: readonly string[], env: Environment): Watched {
+export function spawnWatched(
+  [file = "", ...args]: readonly string[],
+  env: Environment,
+  stdio: readonly IOType[] = ["inherit", "inherit", "inherit"],
+): Watched {
   const watchdog = startWatchdog();
   if (watchdog !== undefined && canShellStart(file, env)) {
     const script = `echo $$ >&3; ${OF_SHELL.map((name) => restore(name, env[name])).join("; ")}; exec "$@" 3>&-`;
     const program = spawn(SHELL, ["-c", script, "caucus", file, ...args], {
       env,
-      stdio: ["inherit", "inherit", "inherit", watchdog.stdin],
+      stdio: [...stdio, watchdog.stdin],
       detached: true,
     });
     return { program, watchdog };
   }
-  const program = spawn(file, args, { env, stdio: "inherit", detached: HAS_GROUPS });
+  const program = spawn(file, args, { env, stdio: [...stdio], detached: HAS_GROUPS });
   if (program.pid !== undefined) watchdog?.stdin?.write(`${program.pid}\n`);
   return { program, watchdog };
 }

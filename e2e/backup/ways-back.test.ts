@@ -1,0 +1,132 @@
+/** What leads back from an upgrade, or from the loss of all disks. */
+import assert from "node:assert/strict";
+import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import { runCommand, startCaucus } from "@caucus/cli/internal";
+import { clusterView, withCluster } from "@caucus/cli/testing";
+import { createClient } from "@caucus/client";
+import { KNOWN_STATE_LEVEL } from "@caucus/node";
+import { openStorage } from "@caucus/storage";
+import { REPOSITORY, temporaryFolder } from "../testing/programs.ts";
+
+const HOLD = "--hold-state-level=11";
+
+async function printed(...argv: readonly string[]): Promise<string> {
+  const { code, err, out } = await runCommand(argv);
+  return `${code} ${out}${err}`;
+}
+
+test("N260 N261: an imported cluster is held, and the last backup before the rise stays", async () => {
+  await using folder = await temporaryFolder();
+  const [data, backups] = [join(folder.path, "data"), join(folder.path, "backups")];
+  const snapshot = join(REPOSITORY, "e2e/etcd/fixtures/3.6.6-bumped.db.gz");
+  assert.match(
+    await printed("import", snapshot, "--data-dir", data, HOLD),
+    /^0 .*history is kept for 60 minutes.*caucus node .* --hold-state-level 11/s,
+  );
+  const flags = ["--backup-dir", backups, "--backup-every-ms=1000", "--backup-keep=1", HOLD];
+  await withCluster(
+    { size: 1, dataDirectories: [data], flags: [...flags, "--insecure"] },
+    async (cluster) => {
+      const node = cluster.node(1);
+      const endpoint = `--endpoint=${node.apiAddress}`;
+      const client = createClient({ endpoints: [`http://${node.apiAddress}`] });
+      await eventually("a backup", async () => (await client.backupStatus()).file !== "");
+      assert.equal((await clusterView(node)).state_level, 11);
+      assert.match(await printed("doctor", endpoint), /warning +versions .*--hold-state-level 11/);
+      assert.match(
+        await printed("cluster", "upgrade", "status", endpoint),
+        /--hold-state-level 11/,
+      );
+      const Checks = Array.from({ length: 17 }, (_, at) => ({ Name: `c${at}` }));
+      const body = JSON.stringify({ Node: "far", Address: "127.0.0.1", Checks });
+      const url = `http://${node.apiAddress}/v1/catalog/register`;
+      assert.match(await (await fetch(url, { method: "PUT", body })).text(), /upgrade status/);
+
+      await node.kill("SIGTERM");
+      node.flags = node.flags.with(
+        node.flags.indexOf(HOLD),
+        `--hold-state-level=${KNOWN_STATE_LEVEL}`,
+      );
+      await node.start();
+      await eventually("the rise", async () => (await clusterView(node)).state_level > 11);
+      for (const value of ["1", "2"]) {
+        const { revision } = await client.write("k", value);
+        await eventually(
+          "its backup",
+          async () => (await client.backupStatus()).revision === revision,
+        );
+      }
+      await eventually("one backup of each level", async () => {
+        const shown = readdirSync(backups).map((name) =>
+          printed("backup", "show", join(backups, name)),
+        );
+        const levels = (await Promise.all(shown)).map((text) =>
+          Number(/level (\d+)/.exec(text)?.[1]),
+        );
+        assert.deepEqual(levels, [11, KNOWN_STATE_LEVEL]);
+      });
+
+      await node.kill("SIGTERM");
+      await setLevel(data, KNOWN_STATE_LEVEL + 1);
+      await using old = startCaucus([
+        "node",
+        "--id=1",
+        "--insecure",
+        "--data-dir",
+        data,
+        "--listen",
+        node.apiAddress,
+      ]);
+      assert.match(`${(await old.ended).code} ${old.printed()}`, /^5 .*start a newer build/s);
+    },
+  );
+});
+
+async function setLevel(directory: string, level: number): Promise<void> {
+  const storage = await openStorage({ directory, label: 1 });
+  const key = Buffer.from("mcounters");
+  const value = Uint8Array.from(storage.stateStore.get(key) ?? []).with(0, level);
+  storage.stateStore.write([{ key, value }]);
+  await storage.close();
+}
+
+test("N262 N263: a failing command fails the backups; an empty cluster beside them warns", async () => {
+  await using folder = await temporaryFolder();
+  const [outage, backups] = [join(folder.path, "outage"), join(folder.path, "backups")];
+  const command = `--backup-command=test -s "$BACKUP_FILE" && test ! -e "${outage}"`;
+  const flags = ["--backup-dir", backups, "--backup-every-ms=1000", "--backup-keep=1", command];
+  await withCluster({ size: 1, flags }, async (cluster) => {
+    const node = cluster.node(1);
+    const client = createClient({ endpoints: [`http://${node.apiAddress}`] });
+    const doctor = (): Promise<string> => printed("doctor", `--endpoint=${node.apiAddress}`);
+    await eventually("a backup", async () => (await client.backupStatus()).file !== "");
+    writeFileSync(outage, "");
+    await eventually("a failure", async () => /code 1/.test((await client.backupStatus()).error));
+    assert.match(await doctor(), /^15 .*scheduled backups fail/s);
+    const { file } = await client.backupStatus();
+    const name = basename(file);
+    await eventually("the good backup stays", () =>
+      assert.deepEqual(readdirSync(backups), [name, name.replace(/-\d+T.*/, ".unsent")]),
+    );
+
+    await node.kill("SIGTERM");
+    rmSync(outage);
+    rmSync(node.dataDirectory, { recursive: true });
+    await node.start();
+    await eventually("the warning", async () => {
+      assert.match(await doctor(), /warning +backup .*an earlier cluster.*\n.*restore caucus-/);
+      assert.match(node.output, /backups of an earlier cluster/);
+    });
+
+    await node.kill("SIGTERM");
+    rmSync(node.dataDirectory, { recursive: true });
+    assert.match(await printed("restore", file, "--data-dir", node.dataDirectory), /^0 /);
+    const { length } = node.output;
+    await node.start();
+    await eventually("its first backup", () => /saved a backup/.test(node.output.slice(length)));
+    assert.doesNotMatch(await doctor(), /an earlier cluster/);
+  });
+});

@@ -1,0 +1,56 @@
+import { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CaucusError, type Logger } from "@caucus/base";
+import { type Backups, type OpenBackup, toHave } from "@caucus/node";
+import type { ServerConfig } from "../../options.ts";
+import type { RouteReply } from "../exchange.ts";
+
+/** Cutting a connection drops what is unread, so the client gets this long to read why. */
+const CUT_AFTER_MS = 1_000;
+
+export function backupsOf({ backups }: Pick<ServerConfig, "backups">): Backups {
+  if (backups === undefined) throw new CaucusError("unavailable", "this node makes no backups");
+  return backups;
+}
+
+/** Sends a backup for as long as the client has the right to it, and closes it. */
+export function sendBackup(
+  reply: RouteReply,
+  backup: OpenBackup,
+  config: Pick<ServerConfig, "backups" | "logger">,
+  wrap = (bytes: AsyncIterable<Uint8Array>): Readable =>
+    Readable.from(bytes, { objectMode: false }),
+): RouteReply {
+  const { caller, raw } = reply.request;
+  // H94: the client may have gone meanwhile.
+  if (raw.socket.destroyed) {
+    backup.close();
+    return reply.send();
+  }
+  reply.raw.once("close", () => backup.close());
+  const hold = caller.hold([toHave("backup")], ({ message }) => backup.close(message));
+  reply.raw.once("close", () => hold.release());
+  return reply
+    .type("application/octet-stream")
+    .header("cache-control", "no-store")
+    .send(wrap(sent(backup, backupsOf(config), config.logger)));
+}
+
+/** An error cuts the connection, so that no client mistakes a part for the whole. */
+async function* sent(
+  { bytes, manifest }: OpenBackup,
+  backups: Backups,
+  logger: Logger,
+): AsyncGenerator<Uint8Array> {
+  const { createdAtMs: downloadedAtMs, isLocal, revision } = manifest;
+  try {
+    yield* bytes;
+  } catch (thrown) {
+    logger.warn(`a backup for a client failed: ${CaucusError.from(thrown).message}`, { revision });
+    await sleep(CUT_AFTER_MS);
+    throw thrown;
+  }
+  logger.info("sent a backup", { revision });
+  // The backup is good even if the cluster can't take note of it.
+  if (!isLocal) await backups.changeStatus(() => ({ downloadedAtMs })).catch(() => {});
+}
