@@ -21,7 +21,9 @@ test("systemd does not restart a node whose configuration is wrong", async () =>
 
 test("each alert has an entry in the runbook, and a test in which it fires", () => {
   const names = ALERTS.map(({ name }) => name);
-  const entries = textOf("docs/operating/runbook.md").split("\n## ").slice(1);
+  const entries = textOf("docs/operating/runbook.md")
+    .split(/\n## (?=Caucus)/)
+    .slice(1);
   assert.deepEqual(
     entries.map((entry) => entry.split("\n")[0]),
     names,

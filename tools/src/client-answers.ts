@@ -1,6 +1,6 @@
 /**
  * Prints a type and a reader for each answer that the client understands, from the schemas of
- * @caucus/api: those about `state`, `cluster`, `auth` or `service`, as the argument says. `npm run fix` writes
+ * @caucus/api: those about `state`, `cluster`, `load`, `auth` or `service`, as the argument says. `npm run fix` writes
  * them to packages/client/src/answers/.
  */
 import {
@@ -27,6 +27,7 @@ import {
   listRolesSchema,
   listSchema,
   listServicesSchema,
+  listThrottlesSchema,
   listTokensSchema,
   listUsersSchema,
   membersSchema,
@@ -46,7 +47,9 @@ import {
   showNodeSchema,
   showServiceSchema,
   signInSchema,
+  topSchema,
   txnSchema,
+  usageSchema,
   watchMessageSchema,
   whoamiSchema,
   writeSchema,
@@ -118,6 +121,14 @@ const CLUSTER_INTERFACES: Interfaces = [
   ["BackupView", backupStatusSchema.response[200]],
 ];
 
+const LOAD_INTERFACES: Interfaces = [
+  ["TrafficView", topSchema.response[200].properties.total],
+  ["TopView", topSchema.response[200]],
+  ["PrefixUsage", usageSchema.response[200].properties.total],
+  ["UsageView", usageSchema.response[200]],
+  ["ThrottleView", listThrottlesSchema.response[200].properties.throttles.items],
+];
+
 const role = listRolesSchema.response[200].properties.roles.items;
 
 const AUTH_INTERFACES: Interfaces = [
@@ -158,6 +169,7 @@ const SERVICE_INTERFACES: Interfaces = [
 const TOPICS = {
   state: STATE_INTERFACES,
   cluster: CLUSTER_INTERFACES,
+  load: LOAD_INTERFACES,
   auth: AUTH_INTERFACES,
   service: SERVICE_INTERFACES,
 };
@@ -178,6 +190,7 @@ const RENAMED: ReadonlyMap<string, string> = new Map([["endpoint", "apiAddress"]
 const SCALARS: Readonly<Record<string, readonly [type: string, reader: string]>> = {
   string: ["string", "text"],
   integer: ["number", "number"],
+  number: ["number", "number"],
   boolean: ["boolean", "boolean"],
 };
 

@@ -19,6 +19,7 @@ export const SOURCES: Programs = new Map([
     ["tools/dist/src/client-answers.js", "cluster"],
   ],
   ["packages/client/src/answers/state-answers.ts", ["tools/dist/src/client-answers.js", "state"]],
+  ["packages/client/src/answers/load-answers.ts", ["tools/dist/src/client-answers.js", "load"]],
   ["packages/client/src/answers/auth-answers.ts", ["tools/dist/src/client-answers.js", "auth"]],
   [
     "packages/client/src/answers/service-answers.ts",

@@ -48,6 +48,25 @@ async function showsCluster() {
   );
 }
 
+async function showsLoad() {
+  const folder = `load/${HOSTILE}\u001b\u202e/`;
+  for (const _ of [1, 2]) await client.write(`${folder}k`, "x".repeat(200_000));
+  await using ui = await open("load");
+  await ui.page.getByLabel("Sort by").selectOption("received");
+  await ui.shows(/address:127.0.0.1\s+100 %/, "[aria-label=Callers]");
+  await ui.click("link", "load/");
+  await ui.shows(
+    /^load\/<img src=x.*100 %\s+1\s+200 kB\s+1\s+200 kB/s,
+    "[aria-label='Largest prefixes'] tbody",
+  );
+  await client.write(`${folder}k`, "x".repeat(200_000));
+  await ui.shows(/^load\/<img src=x/, "[aria-label='Busiest prefixes'] tbody");
+  assert.equal(await ui.page.locator("main img").count(), 0);
+  assert.equal(await ui.page.locator("main .mark").count(), 4);
+  await ui.isAccessible();
+  await client.delete(`${folder}k`);
+}
+
 async function browsesKeys() {
   const values = {
     "app/config": '{"big":12345678901234567890}',
@@ -498,6 +517,7 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
 
   it("is small, strict, and all that a foreign page may link to", servesFiles);
   it("shows the cluster as the API tells it, also at an agent", showsCluster);
+  it("shows the busiest and the largest prefixes, whatever their names hold", showsLoad);
   it("shows keys as a tree and as text, live, and goes back", browsesKeys);
   it("creates, edits, restores and deletes only what its user has seen", editsKeys);
   it("deletes a prefix, but no more keys than it has announced", deletesPrefix);

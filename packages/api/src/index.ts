@@ -77,6 +77,7 @@ export {
   revokeLeaseSchema,
   showLeaseSchema,
 } from "./leases.ts";
+export { listThrottlesSchema, setThrottleSchema, topSchema, usageSchema } from "./load.ts";
 export type { ClaimBody, LockKind } from "./locks.ts";
 export {
   acquireSchema,

@@ -35,6 +35,8 @@ const FORMS: Readonly<Record<string, readonly string[]>> = {
   "lease show": ["1"],
   "session close": ["999999"],
   import: ["-"],
+  "throttle set": ["10.0.0.7 --rate 1"],
+  "throttle delete": ["10.0.0.7"],
   "cluster add": ["2"],
   "cluster promote": ["2"],
   "cluster remove": ["2"],
@@ -160,6 +162,7 @@ function sampleOf(field: string, spec: OptionSpec): string {
   if (spec.type === "flag") return "";
   if (spec.type === "choice")
     return spec.choices.find((one) => one !== spec.default && one !== "ndjson") ?? "";
+  if (field === "depth") return "3";
   if (field === "planDir") return "/dev/null";
   return field === "ttl" ? "2h" : field === "after" ? "a" : "2";
 }
@@ -172,7 +175,7 @@ test("every flag of a command changes what it sends or says, or is refused", () 
       const own = Object.entries(command.schema).filter(([field]) => !(field in CLIENT_SCHEMA));
       const outcome = async (more: string): Promise<string> => {
         const { code, err, out, requests } = await run(`${line} ${more}`);
-        return JSON.stringify([code, err, line.startsWith("session") || out, requests]);
+        return JSON.stringify([code, err, /^(session|top)/.test(line) || out, requests]);
       };
       const plain = await outcome("");
       if (own.length > 0) assert.equal(await outcome(""), plain, `${line} varies by itself`);

@@ -1,4 +1,5 @@
 /** The options of each call, but for those on keys. The compiler demands a rule for every call. */
+
 import type { AuthCalls } from "./auth-calls.ts";
 import type { BackupCalls } from "./backup-calls.ts";
 import { _, type CallRules, options } from "./call-options.ts";
@@ -6,6 +7,7 @@ import type { ClusterCalls } from "./cluster-calls.ts";
 import type { HistoryCalls } from "./keys/history.ts";
 import type { Sessions } from "./keys/session.ts";
 import type { LeaseCalls } from "./leases/lease-calls.ts";
+import type { LoadCalls } from "./load-calls.ts";
 import type { Locks } from "./locks/locks.ts";
 import type { ServiceCalls } from "./services/service-calls.ts";
 
@@ -16,6 +18,7 @@ interface AllRules {
   readonly history: CallRules<HistoryCalls>;
   readonly cluster: CallRules<ClusterCalls>;
   readonly backup: CallRules<BackupCalls>;
+  readonly load: CallRules<LoadCalls>;
   readonly lasting: CallRules<Record<"lease" | "session", unknown>>;
   readonly auth: CallRules<AuthCalls>;
   readonly leases: CallRules<LeaseCalls>;
@@ -86,6 +89,12 @@ export const CALL_RULES: AllRules = {
     setMembershipPolicy: ["write", _, CALL],
   },
   backup: { backup: ["immediate", options("consistency")], backupStatus: ["read", CALL] },
+  load: {
+    top: ["read", options("depth", "limit", "sort")],
+    usage: ["read", _, options("depth", "limit")],
+    setThrottle: ["write", _, _, CALL],
+    listThrottles: ["read", CALL],
+  },
   lasting: { lease: ["write", LEASE], session: ["write", CALL] },
   auth: {
     whoami: ["read", CALL],

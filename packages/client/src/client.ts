@@ -12,6 +12,7 @@ import { TEXT } from "./keys/value-format.ts";
 import { plainWriter } from "./keys/writer.ts";
 import { type Lease, type LeaseOptions, openLease } from "./leases/lease.ts";
 import { type LeaseCalls, leasesOf } from "./leases/lease-calls.ts";
+import { type LoadCalls, loadCallsOf } from "./load-calls.ts";
 import { type Locks, locksOf } from "./locks/locks.ts";
 import { RequestLoop } from "./requests/request-loop.ts";
 import {
@@ -28,7 +29,7 @@ import { type ServiceCalls, servicesOf } from "./services/service-calls.ts";
  * A client of one cluster. Every method rejects with CaucusError; errors of writes have an `outcome`,
  * `not_applied` or `unknown`. The client itself needs no closing, but what it returns may.
  */
-export interface Client extends Keys, Locks, HistoryCalls, ClusterCalls, BackupCalls {
+export interface Client extends Keys, Locks, HistoryCalls, ClusterCalls, BackupCalls, LoadCalls {
   /** A lease that is renewed until it is revoked. It keeps a process of Node.js alive. */
   lease(options: LeaseOptions): Promise<Lease>;
   /** The same keys, with writes that count exactly once. `signal` ends the session. */
@@ -63,6 +64,7 @@ export function createClient(options: ClientOptions): Client {
     ...checked(historyOf(loop), CALL_RULES.history),
     ...checked(clusterCallsOf(loop), CALL_RULES.cluster),
     ...checked(backupCallsOf(loop), CALL_RULES.backup),
+    ...checked(loadCallsOf(loop), CALL_RULES.load),
     ...checked(lasting, CALL_RULES.lasting),
     ...checked(discovery, CALL_RULES.discovery),
     services: checked(servicesOf(loop), CALL_RULES.services, "services."),

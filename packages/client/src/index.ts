@@ -32,6 +32,7 @@ export type {
   NodeView,
   Nominee,
 } from "./answers/cluster-answers.ts";
+export type { ThrottleView, TopView, TrafficView, UsageView } from "./answers/load-answers.ts";
 export type {
   ServiceEvent,
   ServiceInstance,

@@ -1,4 +1,5 @@
 /** What every request passes before and after its route, in order. */
+
 import type { Socket } from "node:net";
 import type { Caller } from "@caucus/node";
 import type { Standing } from "@caucus/node/internal";
@@ -18,12 +19,13 @@ import type { HealthPort } from "./connections/health-port.ts";
 import { guardAgainstBrowsers } from "./hooks/browser-guard.ts";
 import { nameCluster } from "./hooks/cluster-header.ts";
 import { objectionToTransfer } from "./hooks/declared/given-headers.ts";
+import { firstKey } from "./hooks/first-key.ts";
 import { refuseForeignHost } from "./hooks/host-guard.ts";
 import { isWait } from "./hooks/http-series.ts";
 import { isRated, tellRate } from "./hooks/rate-limit.ts";
 import { RouteTable } from "./hooks/route-table.ts";
 import { countStranger, standingOfRequest } from "./hooks/strangers.ts";
-import { isProbe, isRenewal } from "./hooks/urgent-requests.ts";
+import { isNeverThrottled, isProbe, isRenewal } from "./hooks/urgent-requests.ts";
 import { RelayServer } from "./relay/relay-server.ts";
 import type { RelayParts } from "./relay/relayed-requests.ts";
 import type { Dialect } from "./route-context.ts";
@@ -56,6 +58,7 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
     const open = connections.end(socket);
     // H27: the next pipelined requests may have waited for this one to end.
     if (open === 1) socket.resume();
+    countSent(request);
     measure(reply);
     const next = open > 0 ? pipelined.get(socket)?.shift() : undefined;
     if (next !== undefined) server.admission.admit(next);
@@ -80,6 +83,7 @@ class HttpApplicant implements Applicant {
   readonly #port: Port;
   readonly #reply: FastifyReply;
   readonly #route: FastifyRequest["routeOptions"]["config"];
+  readonly #url: string | undefined;
   readonly #done: (error?: Error) => void;
 
   constructor(port: Port, reply: FastifyReply, done: (error?: Error) => void) {
@@ -94,6 +98,7 @@ class HttpApplicant implements Applicant {
     this.#reply = reply;
     this.#route = routeOptions.config;
     this.#done = done;
+    this.#url = routeOptions.url;
   }
 
   get isOpen(): boolean {
@@ -151,7 +156,32 @@ class HttpApplicant implements Applicant {
     if (config.security !== undefined && !this.isProbe) countStranger(connections, this.#reply);
   }
 
+  isNeverThrottled(): boolean {
+    return isNeverThrottled(this.#reply.request);
+  }
+
+  abandon(): void {
+    if (this.ticket.connection.destroyed) this.#port.server.admission.left(this.ticket, false);
+  }
+
   serve(): void {
+    const { ticket } = this;
+    const { raw, request } = this.#reply;
+    const { admission } = this.#port.server;
+    const isStream = request.ws || this.#url?.endsWith("/watch") === true;
+    // A watch of keys counts itself, like those on a WebSocket.
+    const isWatch = isStream ? this.#url === "/api/registry/watch" : isWait(request);
+    const watch = isWatch
+      ? admission.traffic.openWatch(ticket.caller, firstKey(request, this.#url))
+      : undefined;
+    if (!isStream) ticket.writtenBefore = ticket.connection.bytesWritten;
+    raw.on("close", () => {
+      watch?.close();
+      if (ticket.isRecorded) return;
+      ticket.key ??= firstKey(request, this.#url);
+      countSent(request);
+      admission.left(ticket, isStream || isWatch);
+    });
     this.#done();
   }
 
@@ -164,6 +194,13 @@ class HttpApplicant implements Applicant {
     if (caller !== undefined) request.caller = caller;
     return standingOfRequest(request, this.#port.config, this.#port.relays !== undefined);
   }
+}
+
+/** A connection serves one request at a time, so what it has written meanwhile is the answer. */
+function countSent({ ticket }: FastifyRequest): void {
+  const { connection, writtenBefore } = ticket;
+  if (writtenBefore !== undefined)
+    ticket.sentBytes = Math.max(0, connection.bytesWritten - writtenBefore) || 0;
 }
 
 /** H35: a client that reused such a connection for a blocking query would keep heartbeats out again. */

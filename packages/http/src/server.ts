@@ -63,6 +63,7 @@ import { registerLockRoutes } from "./routes/locks/locks.ts";
 import { registerOpenApi } from "./routes/openapi.ts";
 import { registerBackupRoutes } from "./routes/operations/backup.ts";
 import { registerHealthRoutes } from "./routes/operations/health.ts";
+import { registerLoadRoutes } from "./routes/operations/load.ts";
 import { registerLogLevelRoutes } from "./routes/operations/log-level.ts";
 import { registerMetricsRoutes } from "./routes/operations/metrics.ts";
 import { registerServiceRoutes } from "./routes/services/services.ts";
@@ -286,6 +287,7 @@ async function registerRoutes(
   registerLogLevelRoutes(typed, config);
   registerBackupRoutes(typed, config);
   registerQuotaRoutes(typed);
+  registerLoadRoutes(typed, server);
   registerServiceRoutes(typed, context);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);

@@ -151,7 +151,10 @@ function isSuccess({ path, responses }: OpenApiOperation, status: number): boole
   // The same for a registry: services.test.ts holds their answers against the document.
   const lacksRegistry = /^\/api\/(services|registry)\b/.test(path) && status === 503;
   // And for what only a real member knows: the test with a real node reaches these.
-  const lacksMember = ["/api/cluster/reports", "/api/locks"].includes(path) && status === 503;
+  const lacksMember =
+    ["/api/cluster/reports", "/api/locks", "/api/top", "/api/usage", "/api/throttles"].includes(
+      path,
+    ) && status === 503;
   return status < 300 || isUpgrade || lacksSecret || lacksRegistry || lacksMember;
 }
 

@@ -13,6 +13,7 @@ export { readRole } from "./core/auth/auth-records.ts";
 export { findLapsedSessions } from "./core/auth/lapsed-claims.ts";
 export { hasEtcdUsers } from "./core/auth/permissions.ts";
 export { ofAcl } from "./core/auth/required-permission.ts";
+export { readThrottles, type Throttle } from "./core/auth/throttles.ts";
 export { roleNameProblem } from "./core/auth/validate-auth.ts";
 export { importCommand } from "./core/backup/imported-state.ts";
 export { isNeededToRead } from "./core/backup/needed-records.ts";
@@ -40,6 +41,7 @@ export {
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { valueBytesOf } from "./core/keys/key-records.ts";
 export { entriesOf, type FoundPage, findPage } from "./core/keys/query.ts";
+export { visitRecordSizes } from "./core/keys/record-sizes.ts";
 export { checksOf as checksIn } from "./core/newer-content.ts";
 export { aclOnService, onNode } from "./core/registry/instance-commands.ts";
 export { mustLoad } from "./core/registry/registry-feed.ts";

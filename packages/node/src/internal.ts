@@ -18,6 +18,17 @@ export {
 } from "./api/consul-reads.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
 export type { RequestTicket } from "./api/kv-service.ts";
+export { folderEnd, keyText } from "./api/load/folders.ts";
+export {
+  TRAFFIC_DEPTH_MAX,
+  TRAFFIC_MEASURES,
+  TRAFFIC_ROWS_MAX,
+  type TrafficMeasure,
+  type TrafficQuery,
+  type TrafficReport,
+  type TrafficRow,
+  type UsageRow,
+} from "./api/load/reports.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
@@ -36,6 +47,7 @@ export { withoutStragglers } from "./leases/partial-answer.ts";
 export { HASH_HISTORY } from "./readers/hash-history.ts";
 export { type ChangesQuery, FIND_REVISION, LIST_CHANGES } from "./readers/history-changes.ts";
 export { SMALL_PAGE_KEYS } from "./readers/list-pages.ts";
+export { SUM_USAGE } from "./readers/sum-usage.ts";
 export { KvStateMachine } from "./replica/kv-state-machine.ts";
 export { readList } from "./replica/state-reads.ts";
 export {

@@ -2,7 +2,12 @@
 
 export { CallSlots, ClientCounts } from "./admission/call-slots.ts";
 export { drainHttp1, drainOf } from "./admission/certificate-drain.ts";
-export { clientAddress, clientNetwork } from "./admission/client-network.ts";
+export {
+  ADDRESS_PREFIX,
+  addressCaller,
+  clientAddress,
+  clientNetwork,
+} from "./admission/client-network.ts";
 export { Connections, QUIET_MS } from "./admission/connections.ts";
 export {
   BACKLOG,
@@ -23,6 +28,8 @@ export type { Channel } from "./memory/memory-pool.ts";
 export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
 export type { Applicant } from "./requests/admission.ts";
+export { mergeRows, sumOfRows } from "./requests/heavy-hitters.ts";
+export { UNTHROTTLED_RIGHTS } from "./requests/throttles.ts";
 export { hasChanged } from "./streams/wait-for-change.ts";
 export { ELECTION_WAIT_MS, type LeaderContact } from "./waits/leader-contact.ts";
 export type { Waits } from "./waits/waits.ts";

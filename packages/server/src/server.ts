@@ -119,11 +119,13 @@ export class Server {
    * @throws CaucusError like `KeyValues.watch`
    */
   watch(caller: Caller, request: WatchRequest, socket: Socket, outlet: WatchOutlet): WatchStream {
-    const { channel = socket } = outlet;
+    const { channel = socket, ticket } = outlet;
     const { events } = this.budgets.of[standingOf(rightsOf(caller))];
     const large = this.#large.get(channel) ?? new LargeMessages(socket, events);
     this.#large.set(channel, large);
-    return new WatchStream(caller.keyValues, request, large, outlet);
+    const stream = new WatchStream(caller.keyValues, request, large, outlet);
+    if (ticket) stream.measure(this.admission.traffic.openWatch(ticket.caller, request.range.from));
+    return stream;
   }
 
   /** Ends the waits for locks, whose claims keep their places, and then all other streams. */

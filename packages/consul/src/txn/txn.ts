@@ -42,6 +42,7 @@ export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void 
   routes.add("PUT txn", route, async (call) => {
     const given = operationsIn(call.request.body);
     const operations = given.filter((each) => typeof each !== "string");
+    call.request.ticket.key = operations[0]?.key;
     const readable = await restrictionOf(call, operations);
     const txn: RestrictedTxn = { kind: "consul-txn", operations, readable };
     const problems =

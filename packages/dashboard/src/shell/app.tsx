@@ -1,9 +1,11 @@
 /** The frame around the pages: who is signed in, where they are, and whether the node answers. */
+
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { ClusterPage } from "../cluster/cluster-page.tsx";
 import { KeysPage } from "../keys/keys-page.tsx";
 import { LeasesPage } from "../leases/leases-page.tsx";
+import { LoadPage } from "../load/load-page.tsx";
 import { NodesPage } from "../nodes/nodes-page.tsx";
 import { OperationsPage } from "../operations/operations-page.tsx";
 import { Hint } from "../parts/blocks.tsx";
@@ -23,6 +25,7 @@ const PAGES: ReadonlyMap<
   ["services", { title: "Services", Page: ServicesPage }],
   ["nodes", { title: "Nodes", Page: NodesPage }],
   ["leases", { title: "Leases and locks", Page: LeasesPage }],
+  ["load", { title: "Load", Page: LoadPage }],
   ["operations", { title: "Operations", Page: OperationsPage }],
 ]);
 

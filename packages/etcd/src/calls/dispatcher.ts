@@ -11,11 +11,13 @@ import {
   drainOf,
   type RateLimit,
   Ticket,
+  UNTHROTTLED_RIGHTS,
 } from "@caucus/server/internal";
 import type { EtcdConfig } from "../options.ts";
 import { AnswerRoom } from "./answers.ts";
 import { CallCounts } from "./call-counts.ts";
-import type { Encoded, Exchange } from "./exchange.ts";
+import { type Encoded, type Exchange, sizeOf } from "./exchange.ts";
+import { firstKey } from "./first-key.ts";
 import type { MemberView } from "./member-view.ts";
 import { type Answer, type CallContext, encode, type Method, NOBODY } from "./method.ts";
 import type { OpenCalls } from "./open-calls.ts";
@@ -99,10 +101,17 @@ class EtcdCall implements Applicant {
     if (server.anybody !== undefined) return "user";
     this.#call = callOf(this.#method, this.#exchange, config);
     if (this.#call === undefined) return "stranger";
+    this.ticket.call = this.#call;
     const caller = server.authenticate(this.#call);
     return caller instanceof Promise
       ? caller.then(rightsOf).then(standingOf)
       : standingOf(rightsOf(caller));
+  }
+
+  /** A client may have to sign in before it can renew a lease. */
+  isNeverThrottled(): boolean {
+    const { access, isRenewal, route } = this.#method;
+    return isRenewal === true || route === "Auth/Authenticate" || UNTHROTTLED_RIGHTS.has(access);
   }
 
   takeSlot(): string | undefined {
@@ -110,6 +119,7 @@ class EtcdCall implements Applicant {
   }
 
   abandon(): void {
+    this.#shared.server.admission.left(this.ticket, false);
     this.#shared.counts.ended(this.#method, this.#exchange.endStatus?.code ?? CODES.canceled);
   }
 
@@ -142,6 +152,7 @@ class EtcdCall implements Applicant {
           exchange.isOpen ? "internal" : "canceled",
           "grpc: the call has no request",
         );
+      this.ticket.key = firstKey(request);
       // A client can hold back its request until its right has ended.
       if (call !== undefined && call.required.length > 0) await caller.require(call.required);
       if (call !== undefined && auditor?.levelOf(call.arrival.access) === "admin") {
@@ -155,6 +166,7 @@ class EtcdCall implements Applicant {
       const run = async (): Promise<Encoded | undefined> =>
         encoded(output, await method.run(request, context));
       const answer = await (this.#isWrite ? run() : context.room.fit(run));
+      if (answer !== undefined) this.ticket.sentBytes += sizeOf(answer);
       if (answer !== undefined) context.room.answer(output, answer);
       this.#end(undefined, undefined);
     } catch (thrown) {
@@ -209,7 +221,7 @@ class EtcdCall implements Applicant {
     const timeoutMs = Math.max(1, Math.min(exchange.timeoutMs ?? limitMs, limitMs));
     const forward = this.#shared.config.forwardWrites;
     const options = { timeoutMs, forward, room, ticket };
-    return { caller, exchange, room, options };
+    return { caller, exchange, room, options, ticket };
   }
 }
 

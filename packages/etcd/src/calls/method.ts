@@ -1,4 +1,5 @@
 /** How a call of the API is declared: its messages, paths and access, and what answers it. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   create,
@@ -16,6 +17,7 @@ import {
   type WriteOptions,
 } from "@caucus/node";
 import type { Access, Server } from "@caucus/server";
+import type { Ticket } from "@caucus/server/internal";
 import type { AnswerRoom } from "./answers.ts";
 import type { Encoded, Exchange } from "./exchange.ts";
 
@@ -30,6 +32,7 @@ export interface CallContext {
   /** {@link NOBODY} for a public method. */
   readonly caller: Caller;
   readonly exchange: Exchange;
+  readonly ticket: Ticket;
   /** The memory of its answer. */
   readonly room: AnswerRoom;
   /** For all that it asks of the node. */
@@ -149,15 +152,21 @@ export function sent<Schema extends DescMessage>(
 
 /**
  * Counts a further request of a stream, once its turn has come. Beyond its rate, the stream is slowed
- * down and not ended: that would end all of the client's watches or leases with it.
+ * down and not ended: that would end all of the client's watches or leases with it. A throttle holds
+ * only for a request that opens a watch, on `watchedKey`.
  */
 export async function pace(
-  { config }: Server,
-  { caller, exchange, options }: CallContext,
+  { admission, config }: Server,
+  { caller, exchange, ticket }: CallContext,
+  watchedKey?: Uint8Array,
 ): Promise<void> {
+  ticket.key = watchedKey;
+  admission.traffic.count(ticket, 0, false);
   while (exchange.isOpen) {
     try {
-      return await config.slices.callFor(options.ticket, "ordinary", () => caller.countRequest());
+      const refusal = watchedKey && admission.throttles.judge(ticket.caller);
+      if (refusal !== undefined) throw refusal;
+      return await config.slices.callFor(ticket, "ordinary", () => caller.countRequest());
     } catch (thrown) {
       if (CaucusError.from(thrown).code !== "rate_limited") throw thrown;
       await sleep(PACE_MS, undefined, { ref: false });

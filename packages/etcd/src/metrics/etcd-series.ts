@@ -71,6 +71,9 @@ function declareStorageSeries({ member, server }: ServiceParts): void {
     "Oldest revision that can be read.",
     () => member.status().history.oldestRevision,
   );
+  series.gauge("debugging_mvcc_keys_total", "Keys that exist.", async () =>
+    Number((await server.metrics.series("caucus_kv").samples("keys"))[0]?.value),
+  );
   series.table(
     "disk_wal_fsync_duration_seconds",
     "histogram",

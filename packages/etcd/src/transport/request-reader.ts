@@ -137,6 +137,7 @@ export class RequestReader {
 
   /** Frees what was reserved beyond the size that the message has turned out to have. */
   settle(bytes: number): void {
+    if (this.#ticket !== undefined) this.#ticket.receivedBytes += bytes;
     if (bytes > SMALL_BYTES && !this.#isOfStranger) this.#room.resize(bytes);
     else this.#reserved?.giveBack();
   }

@@ -15,7 +15,7 @@ export function callOf(request: FastifyRequest): Call {
 
 export function newCall(request: RouteRequest, socket: Socket, access: Access): Call {
   const { isForClients, isOfConsul, isOpenToAcl } = request.routeOptions.config;
-  return new Call({
+  request.ticket.call = new Call({
     takesAnonymous: isOfConsul || (isForClients && FOR_CONSUL_HEADER in request.headers),
     isOpenToAcl,
     socket,
@@ -29,4 +29,5 @@ export function newCall(request: RouteRequest, socket: Socket, access: Access): 
       ...traceFields(request),
     }),
   });
+  return request.ticket.call;
 }

@@ -2,6 +2,7 @@ import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
 import type { CallEnd } from "@caucus/server/internal";
 import { type RouteReply, type RouteRequest, traceFields } from "@caucus/server/internal/http";
+import { firstKey } from "./first-key.ts";
 
 /** Unmatched paths share one label, so clients cannot inflate cardinality. */
 const NO_ROUTE = "none";
@@ -28,9 +29,11 @@ export function declareHttpSeries(server: Server, eventClients: () => number): M
     const { request, statusCode } = reply;
     if (statusCode === 421 && !request.ticket.isRecorded) misdirected++;
     const isOfClient = statusCode === 500 && reply.getHeader(CLIENT_FAULT_HEADER) !== undefined;
+    const { url } = request.routeOptions;
+    request.ticket.key ??= firstKey(request, url);
     server.admission.end(request.ticket, {
       series: answers,
-      route: request.routeOptions.url ?? NO_ROUTE,
+      route: url ?? NO_ROUTE,
       method: request.method,
       status: isOfClient ? 400 : statusCode,
       call: request.call,

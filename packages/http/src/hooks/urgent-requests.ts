@@ -1,5 +1,7 @@
 /** The requests that must work especially when a node is overloaded. */
+
 import { RELAY_PATH } from "@caucus/agent/internal";
+import { UNTHROTTLED_RIGHTS } from "@caucus/server/internal";
 import type { RouteRequest } from "@caucus/server/internal/http";
 
 /** Enough for the path of a heartbeat, whose names may be percent-encoded. */
@@ -26,6 +28,14 @@ export function isProbe({ routeOptions }: Pick<RouteRequest, "routeOptions">): b
 
 export function isRenewal({ method, url }: RouteRequest): boolean {
   return RENEWAL.test(`${method} ${url} `);
+}
+
+/** What a client, or its agent, may have to ask before it can renew something or report a check. */
+const BEFORE_RENEWAL = /^\/api\/(socket|auth\/(sign-in|can|whoami)|registry\/(grants|commands))$/;
+
+export function isNeverThrottled(request: RouteRequest): boolean {
+  const { config, url = "" } = request.routeOptions;
+  return UNTHROTTLED_RIGHTS.has(config.access) || BEFORE_RENEWAL.test(url) || isRenewal(request);
 }
 
 /** Like `isProbe` and `isRenewal`, but judges by the first bytes of a connection. */

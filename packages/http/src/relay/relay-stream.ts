@@ -19,6 +19,8 @@ export class RelayStream implements Channel, OpenAnswer {
   destroyed = false;
   closed = false;
   flushedBytes = 0;
+  /** Of the body, whether it is sent whole or in pieces. */
+  sentBytes = 0;
   readonly #stream: CallStream;
   #listeners: (() => void)[] = [];
 
@@ -56,6 +58,7 @@ export class RelayStream implements Channel, OpenAnswer {
   }
 
   sendWhole(status: number, body: string | Buffer): void {
+    this.sentBytes = Buffer.byteLength(body);
     this.#sendHead(status, true, body);
     this.#stream.finish();
   }
@@ -70,6 +73,7 @@ export class RelayStream implements Channel, OpenAnswer {
           const piece = bytes.subarray(at, at + PIECE_BYTES);
           if (!(await new Promise((taken) => this.#stream.send([piece], { taken })))) return;
           this.flushedBytes += piece.length;
+          this.sentBytes += piece.length;
         }
       }
       this.#stream.finish();

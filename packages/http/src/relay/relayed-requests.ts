@@ -1,4 +1,5 @@
 /** H182: makes a request of each relayed call, and has it admitted like one over HTTP. */
+
 import type { Socket } from "node:net";
 import { FLEET_FEED, type RelayedRequest } from "@caucus/agent/internal";
 import { assert, CaucusError } from "@caucus/base";
@@ -22,8 +23,10 @@ import {
 import type { FastifyInstance } from "fastify";
 import { newCall } from "../auth/calls.ts";
 import { nameCluster } from "../hooks/cluster-header.ts";
+import { firstKey } from "../hooks/first-key.ts";
 import type { Measure } from "../hooks/http-series.ts";
 import { tellRate } from "../hooks/rate-limit.ts";
+import { isNeverThrottled } from "../hooks/urgent-requests.ts";
 import type { HttpServerConfig } from "../options.ts";
 import { fleetFeedCall, jsonCall } from "./agent-calls.ts";
 import { RelayReply } from "./relay-reply.ts";
@@ -118,9 +121,14 @@ export class RelayedRequests {
     };
     const { config, measure, server } = this.#parts;
     const reply = new RelayReply(request as Request, raw, route, config.logger);
+    const { ticket } = reply.request;
+    ticket.key = firstKey(reply.request, route.options.url);
+    ticket.receivedBytes = body.length;
     raw.once("close", () => {
       const status = reply.statusCode;
+      ticket.sentBytes = raw.sentBytes;
       if (reply.sent) measure(reply, { status, isSuccess: status < 400, result: undefined });
+      else server.admission.left(ticket, isBlockingQuery(reply.request));
     });
     const begin = (): void => server.admission.admit(this.#applicantOf(stream, route, reply));
     // When a member fails, all of its waits arrive at the others at once.
@@ -148,6 +156,7 @@ export class RelayedRequests {
       screen: () => nameCluster(config.service, request, reply) === undefined,
       tellRate: (limit, verdict) => tellRate(reply, limit, verdict),
       authenticate: () => (server.anybody === undefined ? this.#authenticate(request) : "user"),
+      isNeverThrottled: () => isNeverThrottled(request),
       takeSlot: () => this.#takeSlot(reply),
       serve: () => {
         this.#admitted(stream);
@@ -181,8 +190,8 @@ export class RelayedRequests {
   /** A connection without such a call counts as idle, and may be replaced. */
   #takeSlot(reply: RelayReply): string | undefined {
     const { raw, request } = reply;
-    const { client, connection: socket } = request.ticket;
-    const { connections } = this.#parts;
+    const { caller, client, connection: socket, key } = request.ticket;
+    const { connections, server } = this.#parts;
     const slots = isBlockingQuery(request) ? this.#waits : this.#calls;
     const call = { client, standing: request.standing, destroy: (): void => preempt(reply) };
     if (!slots.take(call)) {
@@ -190,8 +199,11 @@ export class RelayedRequests {
     }
     connections.multiplexes(socket, request.standing);
     const relays = connections.relaysOf(socket, isOfAgent(request));
+    const watch =
+      slots === this.#waits ? server.admission.traffic.openWatch(caller, key) : undefined;
     relays.begin(socket);
     raw.once("close", () => {
+      watch?.close();
       slots.giveBack(call);
       relays.end(socket);
     });

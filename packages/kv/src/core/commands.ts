@@ -15,6 +15,7 @@ import { type Field, struct } from "../wire/field-codec.ts";
 import { TOKEN } from "../wire/lock-codec.ts";
 import { AUTH_COMMANDS } from "./auth/auth-commands.ts";
 import { onKeys, type RequiredPermission } from "./auth/required-permission.ts";
+import { THROTTLE_COMMANDS } from "./auth/throttles.ts";
 import { BACKUP_COMMANDS } from "./backup/backup-status.ts";
 import { CLIENT_ADDRESS_COMMANDS } from "./client-addresses.ts";
 import {
@@ -74,6 +75,7 @@ const TYPES: CommandFamily<Command> = {
   ...HISTORY_COMMANDS,
   ...SESSION_COMMANDS,
   ...AUTH_COMMANDS,
+  ...THROTTLE_COMMANDS,
   ...MEMBERSHIP_COMMANDS,
   ...LEVEL_COMMANDS,
   ...BACKUP_COMMANDS,

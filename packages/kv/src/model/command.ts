@@ -31,6 +31,7 @@ export type Command =
   | SetRetention
   | SetBackupStatus
   | SetClientAddress
+  | SetThrottle
   | LeaseCommand
   | LockCommand
   | AuthCommand
@@ -274,4 +275,11 @@ export interface SetClientAddress {
   readonly kind: "set-client-address";
   readonly member: string;
   readonly address: string;
+}
+
+/** Limits the calls of a user or an address at each member. A rate of 0 removes the limit. */
+export interface SetThrottle {
+  readonly kind: "set-throttle";
+  readonly caller: string;
+  readonly callsPerSecond: number;
 }

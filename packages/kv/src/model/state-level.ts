@@ -63,6 +63,8 @@ export const STATE_LEVEL = {
   guards: 12,
   /** Also 0.6.0: a deletion stays within the disk space that the leader has stamped (K150, K151). */
   diskSpace: 12,
+  /** Also 0.6.0: the list of callers that are slowed down. */
+  throttles: 12,
   /** Also 0.6.0: agents that don't gossip (V22), and a larger registry. */
   fleets: 12,
   /** Also 0.6.0: a revision keeps its date and its user (K170). */

@@ -3,6 +3,7 @@
  * results are sent as JSON. The leader checks every field of a request, and the caller checks every
  * field of the result.
  */
+
 import { CaucusError, isInRange } from "@caucus/base";
 import { type MembershipPolicy, PAUSED_LABELS_MAX, parseLeaseId } from "@caucus/kv";
 import {
@@ -21,6 +22,12 @@ import type {
   PolicyRequest,
   RemovalRequest,
 } from "../api/kv-service.ts";
+import {
+  TRAFFIC_DEPTH_MAX,
+  TRAFFIC_MEASURES,
+  TRAFFIC_ROWS_MAX,
+  type TrafficQuery,
+} from "../api/load/reports.ts";
 import type { MemberReport } from "../api/member-report.ts";
 import type {
   ComparedHashes,
@@ -67,7 +74,10 @@ export interface AdminCalls {
   >;
   readonly "compare-history": Call<HashReport, ComparedHashes>;
   /** Any member answers these two. */
-  readonly "report-member": Call<{ readonly key: string }, MemberReport>;
+  readonly "report-member": Call<
+    { readonly key: string; readonly traffic?: TrafficQuery | undefined },
+    MemberReport
+  >;
   readonly "digest-keys": Call<DigestRequest, { readonly digest: string }>;
   readonly "report-disk": Call<DiskReport, DiskOrders>;
 }
@@ -132,6 +142,20 @@ const membershipResult: Fields<MembershipResult> = {
   configuration: objectOf("a configuration", configuration),
 };
 
+const trafficQuery: Fields<TrafficQuery> = {
+  depth: { allowed: "a depth", accepts: (value) => isInRange({ max: TRAFFIC_DEPTH_MAX }, value) },
+  sort: {
+    allowed: "a measure",
+    accepts: (value) => TRAFFIC_MEASURES.some((each) => each === value),
+  },
+};
+const rate: Field = { ...time, allowed: "a non-negative number" };
+const trafficRow = objectOf("a row", {
+  name: text,
+  ...Object.fromEntries(TRAFFIC_MEASURES.map((measure) => [measure, rate])),
+});
+const trafficRows = listOf("rows", trafficRow, TRAFFIC_ROWS_MAX);
+
 const FIELDS: {
   readonly [Method in AdminMethod]: {
     readonly request: Fields<AdminInput<Method>>;
@@ -174,8 +198,11 @@ const FIELDS: {
   "lease-time": { request: { lease }, result: { remainingMs: index } },
   "renew-presences": { request: { nodes: texts }, result: { index } },
   "report-member": {
-    request: { key },
+    request: { key, traffic: optional(objectOf("a depth and a measure", trafficQuery)) },
     result: {
+      traffic: optional(
+        objectOf("traffic", { total: trafficRow, callers: trafficRows, prefixes: trafficRows }),
+      ),
       appliedIndex: index,
       revision: index,
       reads: index,

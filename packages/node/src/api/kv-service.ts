@@ -16,12 +16,14 @@ import type {
   TransactResult,
   Txn,
 } from "@caucus/kv";
+import type { Throttle } from "@caucus/kv/internal";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { WorkOwner } from "../runtime/fair-queue.ts";
 import type { PageEncoding } from "../runtime/page-format.ts";
 import type { Readers, ReadTask } from "../runtime/readers.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
 import type { Leases } from "./lease-service.ts";
+import type { TrafficQuery } from "./load/reports.ts";
 import type { MemberSurvey } from "./member-report.ts";
 
 /**
@@ -400,6 +402,10 @@ export interface ClusterAdministration {
   explain(): Promise<Explanation>;
   /** Asks every member about itself. Takes a second at most, and needs no leader. */
   survey?(): Promise<readonly MemberSurvey[]>;
+  /** @internal Like `survey`, with the traffic in each report. */
+  surveyTraffic?(query: TrafficQuery): Promise<readonly MemberSurvey[]>;
+  /** @internal From the local state; empty while the node serves nothing. */
+  throttles?(): readonly Throttle[];
   /**
    * Deletes log entries up to `upTo`. The default, which is also the maximum, is the last entry
    * that is both applied and durable on this node. Returns the index up to which entries have been

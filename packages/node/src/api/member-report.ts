@@ -1,4 +1,5 @@
 import type { DiskState } from "@caucus/storage";
+import type { TrafficReport } from "./load/reports.ts";
 
 export interface MemberEvent {
   /** By the wall clock of the member that tells it. */
@@ -23,6 +24,8 @@ export interface MemberReport {
   /** As in its readiness. */
   readonly warnings: readonly string[];
   readonly events: readonly MemberEvent[];
+  /** @internal Only if it was asked for, and since 0.6.0. */
+  readonly traffic?: TrafficReport | undefined;
 }
 
 export interface MemberSurvey {

@@ -1,6 +1,7 @@
 import type { DriverCounts, EntryStages, LogIndex } from "@caucus/raft";
 import type { GrpcPeerTransport, RpcConnectionCounts } from "@caucus/rpc";
 import type { DiskReading, StorageCounts } from "@caucus/storage";
+import type { TrafficQuery, TrafficReport } from "./load/reports.ts";
 
 /** Receives timings, once per batch and never per entry. Callbacks must return quickly. */
 export interface NodeObserver {
@@ -52,6 +53,8 @@ export interface NodeCounts {
 /** Counters and timings of a node that takes part in Raft, ready to be published. */
 export interface NodeMetrics {
   counts(): NodeCounts;
+  /** @internal Set by the server, which counts the calls, so that other members can ask for them. */
+  traffic?: ((query: TrafficQuery) => TrafficReport) | undefined;
   /** @internal How full each replicated table is, from 0 to 1. */
   tableRatios?(): [table: string, ratio: number][];
   /** Size of the database files in bytes; 0 when nothing is stored on disk. */

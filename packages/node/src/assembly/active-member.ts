@@ -1,3 +1,4 @@
+import type { TrafficQuery } from "../api/load/reports.ts";
 import type { MemberReport } from "../api/member-report.ts";
 import { LeaseKeeper } from "../leases/lease-keeper.ts";
 import { endsLargeLease } from "../leases/lease-reads.ts";
@@ -31,7 +32,7 @@ export interface ActiveMemberParts extends Omit<MemberContext, "routing" | "time
   readonly limits: AutopilotLimits;
   readonly yieldTo: YieldTo;
   readonly events: MemberEvents;
-  readonly report: () => MemberReport;
+  readonly report: (traffic?: TrafficQuery) => MemberReport;
   readonly presencesRenewed: (nodes: readonly string[]) => void;
   readonly whyRefused: () => ServiceRefusal | undefined;
 }

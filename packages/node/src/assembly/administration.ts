@@ -180,9 +180,9 @@ const RUNNERS: Runners = {
     presencesRenewed(nodes);
     return { index: readRegistryHead(state).index };
   },
-  "report-member": async ({ report, self }, { key }) => {
+  "report-member": async ({ report, self }, { key, traffic }) => {
     if (key !== self.key) throw new CaucusError("not_found", "another node has this address now");
-    return report();
+    return report(traffic);
   },
   "report-disk": async ({ disk }, report) => disk.answer(report),
   "compare-history": async ({ comparison }, report) => comparison.answer(report),

@@ -25,6 +25,7 @@ import {
   type TransactResult,
   type Txn,
 } from "@caucus/kv";
+import { readThrottles, type Throttle } from "@caucus/kv/internal";
 import type { LogIndex } from "@caucus/raft";
 import type { AdminReply, AdminRequest } from "@caucus/rpc";
 import type { KeyWatch, WatchRequest, WatchSink } from "../api/key-watch.ts";
@@ -58,6 +59,7 @@ import type {
   LeaseReading,
   LeaseRenewal,
 } from "../api/lease-service.ts";
+import type { TrafficQuery } from "../api/load/reports.ts";
 import type { MemberSurvey } from "../api/member-report.ts";
 import { checkLease, leaseListing, leaseReading, unknownLease } from "../leases/lease-reads.ts";
 import { Renewals } from "../leases/renewals.ts";
@@ -394,6 +396,17 @@ export class MemberService implements KvService {
   async survey(): Promise<readonly MemberSurvey[]> {
     const active = this.#parts.lifecycle.active;
     return active === undefined ? [] : await surveyMembers(active);
+  }
+
+  /** @internal */
+  async surveyTraffic(query: TrafficQuery): Promise<readonly MemberSurvey[]> {
+    return await surveyMembers(this.#require(undefined), query);
+  }
+
+  /** @internal */
+  throttles(): readonly Throttle[] {
+    const { lifecycle, state } = this.#parts;
+    return lifecycle.whyRefused() === undefined ? readThrottles(state) : [];
   }
 
   membership(): MembershipView {

@@ -15,6 +15,8 @@ type ReportedMember = Pick<ActiveMember, "events" | "raft" | "state"> &
 
 /** Gathers the counters of Raft, rpc and storage. */
 export class NodeMeter implements NodeMetrics {
+  /** @internal */
+  traffic: NodeMetrics["traffic"];
   readonly #node: ConnectedNode;
   #measuring: Promise<number> | undefined;
   readonly #watches: Pick<WatchHub, "counts">;

@@ -150,11 +150,13 @@ export class RaftRunner {
       identify: this.#identify,
       gossip: () => gossip.service?.members() ?? [],
       isLinkedTo: (other) => gossip.service?.isLinkedTo?.(other) === true,
-      report: () =>
-        metrics.report({ events, raft, state }, [
+      report: (query) => ({
+        ...metrics.report({ events, raft, state }, [
           ...service.readiness().reasons,
           ...access.expiring.warnings(),
         ]),
+        traffic: query && metrics.traffic?.(query),
+      }),
       presencesRenewed: (nodes) => registry.renewed(nodes),
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),

@@ -1,7 +1,9 @@
 /** What each member says about itself, for those who want to see them all at once. */
+
 import { CaucusError } from "@caucus/base";
 import { type Configuration, EMPTY_CONFIGURATION } from "@caucus/raft";
 import { askMember } from "../admin/ask-member.ts";
+import type { TrafficQuery } from "../api/load/reports.ts";
 import type { MemberEvent, MemberReport, MemberSurvey } from "../api/member-report.ts";
 import type { MemberContext } from "../upkeep/member-job.ts";
 
@@ -56,16 +58,19 @@ function* changesOf(before: Roles, after: Roles): Generator<string> {
 }
 
 type Surveyor = Pick<MemberContext, "calls" | "raft" | "self"> & {
-  readonly report: () => MemberReport;
+  readonly report: (traffic?: TrafficQuery) => MemberReport;
 };
 
-export function surveyMembers({ calls, raft, report, self }: Surveyor): Promise<MemberSurvey[]> {
+export function surveyMembers(
+  { calls, raft, report, self }: Surveyor,
+  traffic?: TrafficQuery,
+): Promise<MemberSurvey[]> {
   const limits = { beginWithinMs: ANSWER_MS_MAX, timeoutMs: ANSWER_MS_MAX };
   const surveys = raft.configuration().members.map(async (member): Promise<MemberSurvey> => {
     const { key, label } = member;
-    if (key === self.key) return { label, answers: true, report: report() };
+    if (key === self.key) return { label, answers: true, report: report(traffic) };
     try {
-      const { result } = await askMember(calls, member, "report-member", { key }, limits);
+      const { result } = await askMember(calls, member, "report-member", { key, traffic }, limits);
       return { label, answers: true, report: result };
     } catch (thrown) {
       // A release without reports refuses the method.

@@ -16,3 +16,10 @@ export function clientNetwork(address: string = ""): string {
 export function clientAddress(address: string | undefined): string | undefined {
   return address?.replace(/^::ffff:(?=\d+\.)/, "");
 }
+
+export const ADDRESS_PREFIX = "address:";
+
+/** Names a {@link clientNetwork} as a caller: `address:10.0.0.7`, or `address:2001:db8:0:1::/64`. */
+export function addressCaller(network: string): string {
+  return ADDRESS_PREFIX + (network.includes(".") ? clientAddress(network) : `${network}::/64`);
+}

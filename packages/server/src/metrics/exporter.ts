@@ -10,6 +10,7 @@ import { AnswerSeries } from "./answer-series.ts";
 import { declareBackupSeries } from "./backup-series.ts";
 import { declareDiskSeries } from "./disk-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
+import { keyCounter } from "./key-count.ts";
 import { processRegistry } from "./process-series.ts";
 import { declareRaftCounts, declareRaftSeries } from "./raft-series.ts";
 import { declareRegistrySeries } from "./registry-series.ts";
@@ -54,6 +55,7 @@ export class Exporter {
       };
       declareRaftSeries(registry, status);
       declareKvSeries(registry, status);
+      this.series("caucus_kv").gauge("keys", "Keys that exist.", keyCounter(service));
     }
     if (metrics !== undefined) {
       const committed = declareRaftCounts(registry, () => metrics.counts());

@@ -1,4 +1,5 @@
 import { CaucusError } from "@caucus/base";
+import type { ClusterAdministration } from "@caucus/node";
 import type { Standing } from "@caucus/node/internal";
 import type { ClientCounts } from "../admission/call-slots.ts";
 import type { ProbeLane } from "../admission/probe-lane.ts";
@@ -8,6 +9,8 @@ import type { Auditor } from "../audit/auditor.ts";
 import type { Exporter } from "../metrics/exporter.ts";
 import type { ServerConfig } from "../options.ts";
 import { type RequestEnd, RequestLog } from "./request-log.ts";
+import { type Pacer, Throttles } from "./throttles.ts";
+import { Traffic } from "./traffic.ts";
 
 /** One request, with its protocol's part of each step of admission. A step refuses it by throwing. */
 export interface Applicant {
@@ -21,6 +24,8 @@ export interface Applicant {
   tellRate?(limit: RateLimit, verdict: RateVerdict): void;
   /** Returns a promise only if it has to wait. */
   authenticate(): Standing | Promise<Standing>;
+  /** H241: whether it keeps a lease alive or operates the cluster. Asked only if its caller is throttled. */
+  isNeverThrottled?(): boolean;
   /** Returns the limit, in words, if there is no slot. */
   takeSlot(): string | undefined;
   serve(): void;
@@ -31,6 +36,7 @@ export interface Applicant {
 
 interface AdmissionParts {
   readonly config: ServerConfig;
+  readonly service: ClusterAdministration;
   readonly lane: ProbeLane;
   readonly rates: RateLimiter;
   readonly auditor: Auditor | undefined;
@@ -39,6 +45,8 @@ interface AdmissionParts {
 
 /** H28: the way of every request into a node, on HTTP, the relay and the etcd port, and its end. */
 export class Admission {
+  readonly traffic: Traffic = new Traffic();
+  readonly throttles: Throttles;
   readonly #parts: AdmissionParts;
   readonly #log: RequestLog;
   #refused = 0;
@@ -46,6 +54,8 @@ export class Admission {
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
     this.#log = new RequestLog(parts.config);
+    this.throttles = new Throttles(() => parts.service.throttles?.() ?? []);
+    if (parts.config.metrics) parts.config.metrics.traffic = (query) => this.traffic.report(query);
     const series = parts.metrics.series("caucus_http");
     series.counter(
       "requests_refused_total",
@@ -59,7 +69,7 @@ export class Admission {
     );
   }
 
-  /** Takes a request through its turn, guards, rate, credential and slot, and then lets it be served. */
+  /** Takes a request through its turn, guards, rate, credential, throttle and slot, and then lets it be served. */
   admit(applicant: Applicant): void {
     const { backlog, isProbe, ticket } = applicant;
     const { config, lane } = this.#parts;
@@ -74,15 +84,32 @@ export class Admission {
     backlog?.add(ticket.client, 1);
   }
 
-  /** Records a request in the metrics, the audit log and the slow log. Only the first call counts. */
+  /** Records a request in the metrics, the traffic, the audit log and the slow log. Only the first call counts. */
   end(ticket: Ticket, end: RequestEnd): void {
     if (ticket.isRecorded) return;
     ticket.isRecorded = true;
     const { audited, call, method, route, series, status } = end;
-    const totalMs = performance.now() - ticket.arrivedMs;
+    const nowMs = performance.now();
+    // A delay that an operator has asked for must not look like a slow member.
+    const totalMs = nowMs - ticket.arrivedMs - (ticket.throttledMs ?? 0);
+    if (!ticket.hasLeft)
+      this.traffic.count(
+        ticket,
+        end.isMeantToLast ? 0 : totalMs,
+        status >= 400 && status !== 404,
+        nowMs,
+      );
     series.add(route, method, status, totalMs / 1_000);
     if (call !== undefined && audited !== undefined) this.#parts.auditor?.ended(call, audited);
     this.#log.ended(ticket, end, totalMs);
+  }
+
+  /** Counts a request whose client has left before its answer. It has loaded the node all the same. */
+  left(ticket: Ticket, isMeantToLast: boolean): void {
+    if (ticket.isRecorded || ticket.hasLeft) return;
+    ticket.hasLeft = true;
+    const timeMs = performance.now() - ticket.arrivedMs - (ticket.throttledMs ?? 0);
+    this.traffic.count(ticket, isMeantToLast ? 0 : timeMs, !isMeantToLast);
   }
 
   #begin(applicant: Applicant): void {
@@ -104,9 +131,9 @@ export class Admission {
       else
         standing
           .then((found) => this.#enter(applicant, found))
-          .catch((thrown: unknown) => this.#refuse(applicant, thrown));
+          .catch((thrown: unknown) => this.#refusePaced(applicant, thrown));
     } catch (thrown) {
-      this.#refuse(applicant, thrown);
+      this.#refusePaced(applicant, thrown);
     }
   }
 
@@ -116,11 +143,45 @@ export class Admission {
       this.#abandon(applicant);
       return;
     }
+    const pacer = this.#pacerOf(applicant);
+    if (pacer !== undefined) {
+      this.#pace(applicant, pacer, (refusal) =>
+        refusal ? this.#refuse(applicant, refusal) : this.#enter(applicant, standing),
+      );
+      return;
+    }
     applicant.ticket.standing = standing;
     const limit = applicant.takeSlot();
     if (limit !== undefined) throw this.#overloaded(limit);
     decide(applicant, "admitted");
     applicant.serve();
+  }
+
+  #pacerOf(applicant: Applicant): Pacer | undefined {
+    const { isProbe, ticket } = applicant;
+    if (isProbe || ticket.throttledMs !== undefined) return undefined;
+    const pacer = this.throttles.pacerOf(ticket.caller, ticket.arrivedMs);
+    return pacer && applicant.isNeverThrottled?.() !== true ? pacer : undefined;
+  }
+
+  #pace(applicant: Applicant, pacer: Pacer, next: (refusal?: CaucusError) => void): void {
+    const sinceMs = performance.now();
+    pacer.pace((refusal) => {
+      applicant.ticket.throttledMs = performance.now() - sinceMs;
+      try {
+        next(refusal);
+      } catch (thrown) {
+        this.#refuse(applicant, thrown);
+      }
+    });
+  }
+
+  /** A caller that repeats what is refused anyway, such as a revoked token, can be slowed down too. */
+  #refusePaced(applicant: Applicant, thrown: unknown): void {
+    const pacer = this.#pacerOf(applicant);
+    // It keeps its own error, after which a client signs in again or asks another member.
+    if (pacer === undefined) this.#refuse(applicant, thrown);
+    else this.#pace(applicant, pacer, () => this.#refuse(applicant, thrown));
   }
 
   #abandon(applicant: Applicant): void {

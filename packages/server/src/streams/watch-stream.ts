@@ -7,6 +7,7 @@ import type {
   WatchRequest,
   WatchSink,
 } from "@caucus/node";
+import type { Ticket } from "../admission/ticket.ts";
 import type { LargeMessages } from "./large-messages.ts";
 
 /** Up to this size, messages are not counted: the number of watches already bounds their total. */
@@ -14,6 +15,8 @@ export const SMALL_MESSAGE_BYTES: number = 16 * 1_024;
 
 /** How a protocol brings the messages of one watch to its client. */
 export interface WatchOutlet {
+  /** @internal Names the caller in `caucus top`. */
+  readonly ticket?: Ticket;
   /** Watches with the same one take turns with large messages. Default: their socket. */
   readonly channel?: object;
   /** Whether it can't take `message` now. It then calls `resume` when it can. Default: never. */
@@ -27,6 +30,12 @@ export interface WatchOutlet {
   end(reason: WatchEnd): void;
 }
 
+/** Counts an open watch, and the bytes of its messages. */
+export interface WatchMeter {
+  sent(bytes: number): void;
+  close(): void;
+}
+
 /**
  * H51: one watch of a client. What the client has not read stays within the buffer of its connection
  * and one message.
@@ -35,6 +44,8 @@ export class WatchStream implements WatchSink {
   readonly watch: KeyWatch;
   readonly #large: LargeMessages;
   readonly #outlet: WatchOutlet;
+  #meter: WatchMeter | undefined;
+  #hasEnded = false;
 
   /** @throws CaucusError like {@link KeyValues.watch} */
   constructor(
@@ -48,6 +59,12 @@ export class WatchStream implements WatchSink {
     this.watch = keyValues.watch(request, this);
   }
 
+  /** @internal */
+  measure(meter: WatchMeter): void {
+    if (this.#hasEnded) meter.close();
+    else this.#meter = meter;
+  }
+
   tell(message: WatchMessage): SinkState {
     if (this.#outlet.mustWait?.(() => this.resume(), message) === true) {
       this.#large.leave(this);
@@ -56,6 +73,7 @@ export class WatchStream implements WatchSink {
     const bytes = this.#outlet.encode(message);
     if (bytes.length > SMALL_MESSAGE_BYTES) {
       if (!this.#large.begin(this, bytes.length)) return "declined";
+      this.#meter?.sent(bytes.length);
       this.#outlet.send(message, bytes, () => {
         this.#large.end(bytes.length);
         this.resume();
@@ -63,6 +81,7 @@ export class WatchStream implements WatchSink {
       return "full";
     }
     this.#large.leave(this);
+    this.#meter?.sent(bytes.length);
     const isBusy = this.#outlet.isBusy();
     this.#outlet.send(message, bytes, isBusy ? () => this.resume() : undefined);
     return isBusy ? "full" : "ready";
@@ -70,7 +89,7 @@ export class WatchStream implements WatchSink {
 
   end(reason: WatchEnd): void {
     this.#outlet.end(reason);
-    this.#large.leave(this);
+    this.#release();
   }
 
   resume(): void {
@@ -79,6 +98,12 @@ export class WatchStream implements WatchSink {
 
   close(): void {
     this.watch.close();
+    this.#release();
+  }
+
+  #release(): void {
     this.#large.leave(this);
+    if (!this.#hasEnded) this.#meter?.close();
+    this.#hasEnded = true;
   }
 }

@@ -1,4 +1,5 @@
 /** `caucus kv`: reads and writes keys from a shell. Values can be arbitrary bytes. */
+
 import { apiJson, printable } from "@caucus/base";
 import type { Client, ListEntry } from "@caucus/client";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
@@ -10,6 +11,7 @@ import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/c
 import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { bytesOf, shownValue } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
+import { USAGE } from "../cluster/load-commands.ts";
 import { CHANGES, DIFF } from "../undo/past-commands.ts";
 import { REVERT } from "../undo/revert-command.ts";
 import { COMPACT, HISTORY, RETENTION, WATCH } from "./history-commands.ts";
@@ -187,5 +189,6 @@ export const KV_COMMAND: CliCommand = defineCommandGroup({
     TXN,
     COMPACT,
     RETENTION,
+    USAGE,
   ],
 });

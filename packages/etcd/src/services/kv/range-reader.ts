@@ -74,6 +74,7 @@ export class RangeReader {
         ),
     });
     await call.caller.require([onKeys("read", query.keys)]);
+    call.ticket.sentBytes += answer.built.bytes;
     await call.exchange.answerInParts(RangeResponseSchema, answer, answer.built.bytes);
     return undefined;
   }
@@ -97,6 +98,7 @@ export class RangeReader {
     });
     for await (const chunk of answer.parts((whole) => [whole])) {
       const message = streamMessageOf([chunk]);
+      call.ticket.sentBytes += chunk.length;
       await new Promise<void>((taken) =>
         call.exchange.send(RangeStreamResponseSchema, message, taken),
       );

@@ -67,7 +67,11 @@ class Watches {
     for (;;) {
       const request = (await exchange.read(WatchRequestSchema))?.requestUnion;
       if (request === undefined) break;
-      await pace(this.#parts.server, this.#call);
+      await pace(
+        this.#parts.server,
+        this.#call,
+        request.case === "createRequest" ? request.value.key : undefined,
+      );
       if (request.case === "createRequest") await this.#create(request.value);
       else if (request.case === "cancelRequest") this.#cancel(request.value.watchId);
       else if (request.case === "progressRequest") this.#progress.ask();
@@ -144,6 +148,7 @@ class Watches {
     const { exchange } = this.#call;
     let hasFailed = false;
     return {
+      ticket: this.#call.ticket,
       channel: exchange,
       isBusy: () => exchange.isBusy,
       mustWait: (resume, message) => hasFailed || this.#mustWait(watch, message, resume),

@@ -119,24 +119,36 @@ export class ClientSocket {
 
   async #handle(data: Buffer): Promise<void> {
     if (!this.#isOpen) return;
+    const { limit, server } = this.#services;
+    const { ticket } = this.#upgrade;
     let message: unknown;
+    let isError = false;
+    ticket.key = undefined;
     try {
-      const { limit, server } = this.#services;
       // H23: a message counts like a request.
       const refusal = limit && server.rates.count(this.#upgrade.ip, limit).refusal;
       if (refusal !== undefined) throw refusal;
-      await server.config.slices.callFor(this.#upgrade.ticket, "ordinary", () => {
+      await server.config.slices.callFor(ticket, "ordinary", () => {
         // A watch that is opened now would never be closed.
         if (!this.#isOpen) return;
         message = parse(data);
         if (message === undefined) return this.close(CLOSE_CODES.refused, "messages must be JSON");
         this.#upgrade.caller.countRequest();
-        return this.#serve(readMessage(message, this.#upgrade));
+        const request = readMessage(message, this.#upgrade);
+        const opens = request.kind === "watch" || request.kind === "acquire";
+        const throttled = opens ? server.admission.throttles.judge(ticket.caller) : undefined;
+        if (throttled === undefined) return this.#serve(request);
+        // H241: this refusal never closes the connection, which may renew leases too.
+        isError = true;
+        return this.#tellError(idIn(message), throttled);
       });
       this.#refusedInARow = 0;
     } catch (thrown) {
+      isError = true;
       this.#refuse(idIn(message), thrown);
     }
+    ticket.receivedBytes = data.length;
+    server.admission.traffic.count(ticket, 0, isError);
   }
 
   #tellError(id: string | null, thrown: unknown): void {
@@ -208,6 +220,7 @@ export class ClientSocket {
   #acquire({ cluster, id, ...fields }: SocketAcquireBody): void {
     this.#admit(id, cluster);
     const command = acquireOf(fields, true);
+    this.#upgrade.ticket.key = command.lock;
     const gone = new AbortController();
     this.#waits.set(id, gone);
     const tell = (kind: "queued" | "acquired", claim: ClaimResult): void =>
@@ -230,6 +243,7 @@ export class ClientSocket {
     let stream: WatchStream;
     try {
       const [{ caller, raw }, wanted] = [this.#upgrade, watchOf(fields)];
+      this.#upgrade.ticket.key = wanted.range.from;
       await caller.require([onKeys("read", wanted.range)]);
       if (!this.#isOpen) return;
       stream = this.#services.server.watch(caller, wanted, raw.socket, this.#outletOf(id));
@@ -249,6 +263,7 @@ export class ClientSocket {
   #outletOf(id: string): WatchOutlet {
     const outbox = this.#outbox;
     return {
+      ticket: this.#upgrade.ticket,
       isBusy: () => outbox.isBusy,
       encode: (message) => textOfMessage(message).data,
       send: ({ kind }, data, taken) =>

@@ -1,6 +1,8 @@
 /** Transactions, and the sessions that make a retried write count once. */
+
 import { closeSessionSchema, openSessionSchema, type TxnBody, txnSchema } from "@caucus/api";
 import { assert } from "@caucus/base";
+import type { Txn } from "@caucus/node";
 import { SESSION_TTL_MS, SESSION_WINDOW } from "@caucus/node";
 import { positiveInteger } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
@@ -20,6 +22,7 @@ export function registerTransactionRoutes(app: TypedApp, context: RouteContext):
       assert(validate !== undefined, "the route has a schema for its body");
       const check = (body: object): body is TxnBody => validate(body);
       const command = toTransact(request.body, { check, errors: () => validate.errors ?? [] });
+      request.ticket.key = firstKeyOf(command);
       return answerOfTransact(
         await request.caller.keyValues.transact(command, writeOptions(request, config)),
       );
@@ -47,4 +50,11 @@ export function registerTransactionRoutes(app: TypedApp, context: RouteContext):
       return { closed: result.kind === "done" && result.count === 1 };
     },
   );
+}
+
+function firstKeyOf({ conditions, success }: Txn): Uint8Array | undefined {
+  const first = success[0] ?? conditions[0];
+  if (first === undefined || "success" in first) return first && firstKeyOf(first);
+  const keys = "keys" in first ? first.keys : first;
+  return "key" in keys ? keys.key : keys.from;
 }

@@ -32,11 +32,14 @@ export function registerWatchRoutes(app: TypedApp, server: Server): void {
       const lastEventId = request.headers["last-event-id"];
       if (lastEventId === COMPACTED_ID) return reply.code(204).send();
       const wanted = watchOfQuery(request.query, lastEventId);
-      const { caller, raw } = request;
+      const { caller, raw, ticket } = request;
       await caller.require([onKeys("read", wanted.range)]);
       // H94: the client may have gone meanwhile.
       if (raw.socket.destroyed) return reply.hijack();
-      const stream = server.watch(caller, wanted, raw.socket, eventOutlet(reply.raw));
+      const stream = server.watch(caller, wanted, raw.socket, {
+        ...eventOutlet(reply.raw),
+        ticket,
+      });
       // The client then comes back, or goes elsewhere.
       const end = (): void => {
         stream.close();

@@ -16,6 +16,7 @@ import { decodeEvents, decodeStoredRecord } from "../../wire/record-codec.ts";
 import { decodeSession } from "../../wire/session-codec.ts";
 import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readQuotas } from "../auth/quota-records.ts";
+import { readThrottles } from "../auth/throttles.ts";
 import { readConsulHead } from "../consul/session-records.ts";
 import { readRetention } from "../history/retention.ts";
 import { readLastUndated } from "../history/revision-dates.ts";
@@ -71,6 +72,7 @@ function decodeMeta(value: Uint8Array, key: Uint8Array): unknown {
     readQuotas,
     readRetention,
     readSpaceUse,
+    readThrottles,
   ];
   return readers.map((read) => read(alone));
 }

@@ -76,6 +76,7 @@ type KindWithoutSubjects =
   | "touch-token"
   | "require-auth"
   | "set-quota"
+  | "set-throttle"
   | "set-node"
   | "set-membership-policy"
   | "report-state-level"

@@ -37,6 +37,7 @@ export function receiveBody(
   });
   payload.on("end", () => {
     const bytes = body.bytes();
+    request.ticket.receivedBytes = bytes.length;
     if (bytes.length > SMALL_BODY_BYTES) room?.reservation.resize(bytes.buffer.byteLength);
     const finish = (): void => {
       const { refusal } = body;

@@ -1,0 +1,97 @@
+/** `caucus top` and `caucus kv usage`. */
+import type { TopView, TrafficView, UsageView } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+
+interface RowFlags extends ClientFlags {
+  readonly depth: number;
+  readonly limit: number;
+}
+
+const SORTS = ["calls", "received", "sent", "time", "errors", "watches"] as const;
+const LIMIT = { type: "integer", max: 100, doc: "The most rows in a table." } as const;
+
+export const TOP_COMMAND: CliCommand = defineCommand<
+  RowFlags & { readonly sort: (typeof SORTS)[number] }
+>({
+  name: "top",
+  summary: "shows the callers and prefixes with the most traffic",
+  about: [
+    "Sums the last 10 to 20 seconds of all members and APIs. A caller is a user, or else an address. A call counts under its first key. TIME adds up the durations of calls. caucus throttle slows a caller down.",
+  ],
+  schema: {
+    sort: { type: "choice", choices: SORTS, default: "calls", doc: "The column to sort by." },
+    depth: { type: "integer", max: 3, default: 2, doc: "The folders in a prefix." },
+    limit: { ...LIMIT, default: 10 },
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context) {
+    const { depth, limit, sort } = flags;
+    const top = await clientOf(flags).top({ depth, limit, sort });
+    print(context, flags, top, topText(top));
+    return "ok";
+  },
+});
+
+function topText({ callers, isFiltered, missing, prefixes, total }: TopView): string {
+  const columns = ["CALLS/S", "RECEIVED/S", "SENT/S", "TIME/S", "ERRORS/S", "WATCHES"];
+  const cells = (name: string, row: TrafficView): string[] => [
+    name,
+    row.calls.toFixed(1),
+    sizeText(row.received),
+    sizeText(row.sent),
+    `${row.time.toFixed(0)} ms`,
+    row.errors.toFixed(1),
+    String(row.watches),
+  ];
+  const table = tableText([
+    ["CALLER", ...columns],
+    ...callers.map((row) => cells(row.name, row)),
+    cells("total", total),
+    [],
+    ["PREFIX", ...columns],
+    ...prefixes.map((row) => cells(JSON.stringify(row.name), row)),
+  ]);
+  const notes = missing.map(({ id, reason }) => `Node ${id} is not included: ${reason}.`);
+  if (isFiltered) notes.push("Prefixes that you may not read are hidden.");
+  return [table, ...notes].join("\n");
+}
+
+export const USAGE: CliCommand = defineCommand<RowFlags>({
+  name: "kv usage",
+  summary: "sums keys, bytes and history by prefix",
+  about: [
+    "Shows the largest folders, like du. Sizes are those of keys and values, before compression.",
+  ],
+  positionals: [{ name: "PREFIX", doc: "Default: all keys.", optional: true }],
+  schema: {
+    depth: { type: "integer", max: 3, default: 1, doc: "The folders below the prefix." },
+    limit: { ...LIMIT, default: 20 },
+    ...CLIENT_SCHEMA,
+    timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, default: 60_000 },
+  },
+  async run(flags, context, [prefix = ""]) {
+    const usage = await clientOf(flags).usage(prefix, { depth: flags.depth, limit: flags.limit });
+    const cells = (name: string, row: UsageView["total"]): string[] => [
+      name,
+      String(row.keys),
+      sizeText(row.bytes),
+      String(row.versions),
+      sizeText(row.historyBytes),
+    ];
+    const table = tableText([
+      ["PREFIX", "KEYS", "SIZE", "OLD VERSIONS", "HISTORY"],
+      ...usage.prefixes.map((row) => cells(JSON.stringify(row.prefix), row)),
+      cells("total", usage.total),
+    ]);
+    print(context, flags, usage, table);
+    return "ok";
+  },
+});
+
+function sizeText(bytes: number): string {
+  const step = Math.min(3, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  return `${(bytes / 1_000 ** step).toFixed(step === 0 ? 0 : 1)} ${["B", "kB", "MB", "GB"][step]}`;
+}

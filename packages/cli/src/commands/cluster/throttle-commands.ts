@@ -1,0 +1,72 @@
+/** `caucus throttle set|list|delete`. */
+import type { ThrottleView } from "@caucus/client";
+import {
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+} from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+
+const CALLER = { name: "CALLER", doc: "As caucus top shows it." } as const;
+
+function printThrottles(
+  context: CommandContext,
+  flags: ClientFlags,
+  throttles: readonly ThrottleView[],
+): "ok" {
+  const rows = throttles.map(({ caller, callsPerSecond }) => [caller, String(callsPerSecond)]);
+  print(context, flags, { throttles }, tableText([["CALLER", "CALLS/S"], ...rows]));
+  return "ok";
+}
+
+const SET = defineChange<ClientFlags & { readonly rate: number }>({
+  name: "throttle set",
+  summary: "slows a caller down",
+  about: [
+    "Calls beyond the rate wait for up to a second, and are refused if that is not enough. An address stands only for its calls without a user.",
+  ],
+  positionals: [CALLER],
+  schema: {
+    rate: {
+      type: "integer",
+      max: 1_000_000,
+      required: true,
+      doc: "Calls per second at each member.",
+    },
+    ...CLIENT_SCHEMA,
+  },
+  run: async (flags, context, [caller = ""]) =>
+    printThrottles(context, flags, await clientOf(flags).setThrottle(caller, flags.rate)),
+});
+
+const LIST = defineCommand<ClientFlags>({
+  name: "throttle list",
+  summary: "lists the callers that are slowed down",
+  about: ["Shows the rate that each has at a member."],
+  schema: CLIENT_SCHEMA,
+  run: async (flags, context) =>
+    printThrottles(context, flags, await clientOf(flags).listThrottles()),
+});
+
+const DELETE = defineChange<ClientFlags>({
+  name: "throttle delete",
+  summary: "gives a caller its full speed back",
+  about: ["Prints the remaining throttles."],
+  positionals: [CALLER],
+  schema: CLIENT_SCHEMA,
+  run: async (flags, context, [caller = ""]) =>
+    printThrottles(context, flags, await clientOf(flags).setThrottle(caller, 0)),
+});
+
+export const THROTTLE_COMMAND: CliCommand = defineCommandGroup({
+  name: "throttle",
+  summary: "slows callers down: set, list, delete",
+  about: [
+    "A throttle holds in all APIs until it is deleted. It spares renewals, heartbeats and the calls of operators, such as these.",
+  ],
+  commands: [SET, LIST, DELETE],
+});

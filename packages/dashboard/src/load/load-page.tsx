@@ -1,0 +1,169 @@
+/** Who calls most, and which prefixes are the busiest and the largest. */
+import { CaucusError, type TrafficView } from "@caucus/client";
+import type { VNode } from "preact";
+import { Failure, Gauge, Hint, Lacks, Panel, Search, Show, Table } from "../parts/blocks.tsx";
+import { go, hrefOf, type Route } from "../parts/route.ts";
+import { useSession } from "../parts/session.ts";
+import { every, useLive } from "../parts/use-live.ts";
+import { visible } from "../parts/visible.tsx";
+import { counted, number, size } from "../parts/words.ts";
+
+const TOP_EVERY_MS = 2_000;
+const SORTS = ["calls", "received", "sent", "time", "errors", "watches"] as const;
+const COLUMNS = ["Share", "Calls/s#", "Received/s#", "Sent/s#", "Time/s#", "Errors/s#", "Watches#"];
+
+type View = { readonly sort: (typeof SORTS)[number]; readonly prefix: string };
+
+export function LoadPage({ query }: Route): VNode {
+  const { rights } = useSession();
+  const sort = SORTS.find((each) => each === query.get("sort")) ?? "calls";
+  const view = { sort, prefix: query.get("prefix") ?? "" };
+  const choice = (
+    <label>
+      Sort by{" "}
+      <select
+        value={sort}
+        onChange={(event) => go("load", { ...view, sort: event.currentTarget.value })}
+      >
+        {SORTS.map((each) => (
+          <option key={each}>{each}</option>
+        ))}
+      </select>
+    </label>
+  );
+  const mayOperate = rights.has("cluster:operate");
+  return (
+    <div class="stack load">
+      <Panel title="Traffic of the last 10 to 20 seconds" actions={mayOperate && choice}>
+        {mayOperate ? (
+          <Top {...view} />
+        ) : (
+          <Lacks right="cluster:operate" what="Seeing the traffic" />
+        )}
+      </Panel>
+      <Usage {...view} />
+    </div>
+  );
+}
+
+function Top({ sort }: View): VNode {
+  const { client } = useSession();
+  const live = useLive((signal) => client.top({ sort, limit: 10, signal }), every(TOP_EVERY_MS), [
+    sort,
+  ]);
+  const rowOf = (row: TrafficView, total: TrafficView): VNode => (
+    <tr key={row.name}>
+      <th scope="row" class="code">
+        {visible(row.name) || "(no folder)"}
+      </th>
+      <Share part={row[sort]} whole={total[sort]} />
+      <td class="figure">{row.calls.toFixed(1)}</td>
+      <td class="figure">{size(row.received)}</td>
+      <td class="figure">{size(row.sent)}</td>
+      <td class="figure">{number(Math.round(row.time))} ms</td>
+      <td class="figure">{row.errors.toFixed(1)}</td>
+      <td class="figure">{number(row.watches)}</td>
+    </tr>
+  );
+  return (
+    <Show live={live}>
+      {({ callers, isFiltered, missing, prefixes, total }) => (
+        <>
+          {missing.map(({ id, reason }) => (
+            <p key={id} class="notice warn">
+              Node {id} is not included: {reason}.
+            </p>
+          ))}
+          <Table label="Callers" columns={["Caller", ...COLUMNS]}>
+            {callers.map((row) => rowOf(row, total))}
+          </Table>
+          <Table label="Busiest prefixes" columns={["Prefix", ...COLUMNS]}>
+            {prefixes.map((row) => rowOf(row, total))}
+          </Table>
+          <Hint>
+            {isFiltered && "Prefixes that you may not read are hidden. "}
+            <code>caucus throttle set CALLER --rate 10</code> slows a caller down.
+          </Hint>
+        </>
+      )}
+    </Show>
+  );
+}
+
+function Usage({ prefix, sort }: View): VNode {
+  const { client } = useSession();
+  // Each sum scans the keys, so it is repeated only when the user asks, also after a failure.
+  const live = useLive(
+    (signal) =>
+      client
+        .usage(prefix, { signal, timeoutMs: 60_000 })
+        .catch((thrown: unknown) => CaucusError.from(thrown)),
+    () => new Promise(() => {}),
+    [prefix],
+  );
+  return (
+    <Panel
+      title="Size by prefix"
+      actions={
+        <button type="button" onClick={live.refresh}>
+          Count again
+        </button>
+      }
+    >
+      <Search
+        label="Prefix"
+        value={prefix}
+        onSearch={(text) => go("load", { sort, prefix: text })}
+      />
+      <Show live={live}>
+        {(usage) =>
+          usage instanceof CaucusError ? (
+            <Failure error={usage} />
+          ) : (
+            <>
+              <Table
+                label="Largest prefixes"
+                columns={["Prefix", "Share", "Keys#", "Size#", "Old versions#", "History#"]}
+              >
+                {usage.prefixes.map((row) => (
+                  <tr key={row.prefix}>
+                    <th scope="row" class="code">
+                      {row.prefix === prefix ? (
+                        "(no folder)"
+                      ) : (
+                        <a href={hrefOf("load", { sort, prefix: row.prefix })}>
+                          {visible(row.prefix)}
+                        </a>
+                      )}
+                    </th>
+                    <Share
+                      part={row.bytes + row.historyBytes}
+                      whole={usage.total.bytes + usage.total.historyBytes}
+                    />
+                    <td class="figure">{number(row.keys)}</td>
+                    <td class="figure">{size(row.bytes)}</td>
+                    <td class="figure">{number(row.versions)}</td>
+                    <td class="figure">{size(row.historyBytes)}</td>
+                  </tr>
+                ))}
+              </Table>
+              <Hint>
+                In all, {counted(usage.total.keys, "key")} with {size(usage.total.bytes)}, and{" "}
+                {size(usage.total.historyBytes)} of history.
+              </Hint>
+            </>
+          )
+        }
+      </Show>
+    </Panel>
+  );
+}
+
+function Share({ part, whole }: { readonly part: number; readonly whole: number }): VNode {
+  const share = whole === 0 ? 0 : part / whole;
+  return (
+    <td>
+      <Gauge share={share}>{Math.round(100 * share)} %</Gauge>
+    </td>
+  );
+}

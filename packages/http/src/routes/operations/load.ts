@@ -1,0 +1,133 @@
+/** The routes that show who loads the cluster and what fills it, and that slow a caller down. */
+import { isIP, SocketAddress } from "node:net";
+import {
+  type FromSchema,
+  listThrottlesSchema,
+  setThrottleSchema,
+  topSchema,
+  usageSchema,
+} from "@caucus/api";
+import { CaucusError, holdsSecret } from "@caucus/base";
+import { type Caller, onKeys, prefixEnd } from "@caucus/node";
+import { may, runTask, SUM_USAGE, TRAFFIC_ROWS_MAX, type UsageRow } from "@caucus/node/internal";
+import type { Server } from "@caucus/server";
+import {
+  ADDRESS_PREFIX,
+  addressCaller,
+  clientNetwork,
+  mergeRows,
+  sumOfRows,
+} from "@caucus/server/internal";
+import { quote, rangeOf } from "@caucus/server/internal/http";
+import { timeoutOptions } from "../../schemas/request-options.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+
+const access = "cluster:operate";
+
+export function registerLoadRoutes(app: TypedApp, { anybody, service }: Server): void {
+  app.get("/api/top", { access, schema: topSchema }, async ({ caller, query }) => {
+    const { depth = "2", sort = "calls" } = query;
+    const limit = limitOf(query.limit);
+    const surveys = (await service.surveyTraffic?.({ depth: Number(depth), sort })) ?? noMember();
+    const reports = surveys.flatMap(({ report }) => report?.traffic ?? []);
+    const callers = mergeRows(
+      reports.flatMap((each) => each.callers),
+      sort,
+    );
+    const prefixes = mergeRows(
+      reports.flatMap((each) => each.prefixes),
+      sort,
+    );
+    const readable = prefixes.filter(({ name }) => mayRead(caller, Buffer.from(name)));
+    return {
+      total: sumOfRows(
+        "",
+        reports.map(({ total }) => total),
+      ),
+      callers: callers.slice(0, limit),
+      prefixes: readable.slice(0, limit),
+      is_filtered: readable.length < prefixes.length,
+      missing: surveys
+        .filter(({ report }) => report?.traffic === undefined)
+        .map(
+          ({ answers, label }) =>
+            ({ id: label, reason: answers ? "older release" : "no answer" }) as const,
+        ),
+    };
+  });
+  app.get(
+    "/api/usage",
+    { access: "credential", schema: usageSchema },
+    async ({ caller, query, ticket }) => {
+      const { depth = "1", prefix = "" } = query;
+      const asked = { prefix, depth: Number(depth), limit: limitOf(query.limit) };
+      const range = rangeOf(prefix, undefined);
+      const options = { ...timeoutOptions(query.timeout_ms), range, ticket };
+      const { prefixes, total } = await runTask(caller.keyValues, SUM_USAGE, asked, options);
+      return { total: usageBody(total), prefixes: prefixes.map(usageBody) };
+    },
+  );
+  const list = (): FromSchema<(typeof listThrottlesSchema.response)[200]> => ({
+    throttles: (service.throttles?.() ?? noMember()).map((each) => ({
+      caller: each.caller,
+      calls_per_second: each.callsPerSecond,
+    })),
+  });
+  app.get("/api/throttles", { access, schema: listThrottlesSchema }, async ({ caller, query }) => {
+    await caller.keyValues.history(timeoutOptions(query.timeout_ms));
+    return list();
+  });
+  app.put(
+    "/api/throttles",
+    { access, schema: setThrottleSchema },
+    async ({ body, caller, query }) => {
+      const [name, callsPerSecond] = [callerName(body.caller), body.calls_per_second];
+      if (anybody !== undefined && callsPerSecond > 0 && !name.startsWith(ADDRESS_PREFIX))
+        throw invalid(
+          "a cluster without a secret has no users, so caller must be like address:10.0.0.7",
+        );
+      await caller.keyValues.write(
+        { kind: "set-throttle", caller: name, callsPerSecond },
+        timeoutOptions(query.timeout_ms),
+      );
+      return list();
+    },
+  );
+}
+
+function mayRead(caller: Caller, prefix: Uint8Array): boolean {
+  return may(caller, onKeys("read", { from: prefix, to: prefixEnd(prefix) }));
+}
+
+/** Spells an address as tickets do. The error does not repeat the text, which may be a token's secret. */
+function callerName(text: string): string {
+  if (/^(root|(token|cert|jwt|user|consul):\P{Cs}+)$/u.test(text) && !holdsSecret(text))
+    return text;
+  const address = text.replace(/^address:|(?<=::)\/64$/g, "");
+  if (isIP(address) === 0)
+    throw invalid(
+      "caller must be a name that caucus top shows: an IP address, root, or one that begins with token:, user:, cert:, jwt: or consul:",
+    );
+  const family = isIP(address) === 4 ? "ipv4" : "ipv6";
+  return addressCaller(clientNetwork(new SocketAddress({ address, family }).address));
+}
+
+function limitOf(text = "20"): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= TRAFFIC_ROWS_MAX) return Number(text);
+  throw invalid(`limit must be an integer from 1 to ${TRAFFIC_ROWS_MAX}, not ${quote(text)}`);
+}
+
+function usageBody({
+  historyBytes,
+  ...row
+}: UsageRow): FromSchema<(typeof usageSchema.response)[200]>["total"] {
+  return { ...row, history_bytes: historyBytes };
+}
+
+function invalid(message: string): CaucusError {
+  return new CaucusError("invalid_argument", message);
+}
+
+function noMember(): never {
+  throw new CaucusError("unavailable", "only a member can answer this");
+}

@@ -1,0 +1,38 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { KeyValues } from "@caucus/node";
+
+/** A scrape waits this long for a new count, and else gets the last one. */
+const WAIT_MS = 100;
+/** After a count, none begins for so many times its duration. */
+const REST_FACTOR = 100;
+const REST_MS_MAX = 300_000;
+
+/**
+ * Returns the reader of the number of keys, which is NaN before the first count. K126 brings a count up to
+ * date from the events since the last one; after very many writes it scans again, which the rest bounds.
+ */
+export function keyCounter(service: Pick<KeyValues, "list">): () => Promise<number> {
+  let keys = Number.NaN;
+  let nextMs = 0;
+  let counting: Promise<void> | undefined;
+  async function count(): Promise<void> {
+    const beganMs = performance.now();
+    const options = {
+      consistency: "local",
+      keysOnly: true,
+      count: { isWanted: () => true },
+    } as const;
+    const listing = await service
+      .list({ from: new Uint8Array(0), to: undefined }, 1, options)
+      .catch(() => undefined);
+    keys = listing?.count ?? keys;
+    const nowMs = performance.now();
+    nextMs = nowMs + Math.min(REST_MS_MAX, REST_FACTOR * (nowMs - beganMs));
+    counting = undefined;
+  }
+  return async () => {
+    if (performance.now() >= nextMs) counting ??= count();
+    if (counting) await Promise.race([counting, sleep(WAIT_MS, undefined, { ref: false })]);
+    return keys;
+  };
+}
