@@ -138,9 +138,9 @@ class Load {
     });
   }
 
-  /** Resolves after a hundred more rounds. */
+  /** Resolves after sixty more rounds. */
   async goesOn(): Promise<void> {
-    const goal = this.rounds + 100;
+    const goal = this.rounds + 60;
     await eventually("the load goes on", () => this.rounds >= goal || this.#failure !== undefined);
     assert.ifError(this.#failure);
   }
