@@ -71,8 +71,8 @@ function declareStorageSeries({ member, server }: ServiceParts): void {
     "Oldest revision that can be read.",
     () => member.status().history.oldestRevision,
   );
-  series.gauge("debugging_mvcc_keys_total", "Keys that exist.", async () =>
-    Number((await server.metrics.series("caucus_kv").samples("keys"))[0]?.value),
+  series.table("debugging_mvcc_keys_total", "gauge", "Keys that exist.", () =>
+    server.metrics.series("caucus_kv").samples("keys"),
   );
   series.table(
     "disk_wal_fsync_duration_seconds",

@@ -1,7 +1,7 @@
 import type { RouteRequest } from "@caucus/server/internal/http";
 
 const OF_KEYS =
-  /\/(kv|read|consistent_read|write|delete|api\/(watch|usage|locks|elections))(\/\*|\/:\w+)?$/;
+  /\/(kv|read|consistent_read|write|delete|api\/(watch|changes|usage|locks|elections))(\/\*|\/:\w+)?$/;
 
 /** For each declared route, whether it names keys. */
 const namesKeys = new Map<string, boolean>();

@@ -55,7 +55,7 @@ export class Exporter {
       };
       declareRaftSeries(registry, status);
       declareKvSeries(registry, status);
-      this.series("caucus_kv").gauge("keys", "Keys that exist.", keyCounter(service));
+      this.series("caucus_kv").table("keys", "gauge", "Keys that exist.", keyCounter(service));
     }
     if (metrics !== undefined) {
       const committed = declareRaftCounts(registry, () => metrics.counts());

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { KeyValues } from "@caucus/node";
+import type { Sample } from "./series.ts";
 
 /** A scrape waits this long for a new count, and else gets the last one. */
 const WAIT_MS = 100;
@@ -8,11 +9,11 @@ const REST_FACTOR = 100;
 const REST_MS_MAX = 300_000;
 
 /**
- * Returns the reader of the number of keys, which is NaN before the first count. K126 brings a count up to
- * date from the events since the last one; after very many writes it scans again, which the rest bounds.
+ * Returns the reader of the number of keys, which has no sample before the first count. K126 updates a count
+ * from the events since the last one, but scans again after very many writes. So counts have pauses between them.
  */
-export function keyCounter(service: Pick<KeyValues, "list">): () => Promise<number> {
-  let keys = Number.NaN;
+export function keyCounter(service: Pick<KeyValues, "list">): () => Promise<Sample[]> {
+  let keys: number | undefined;
   let nextMs = 0;
   let counting: Promise<void> | undefined;
   async function count(): Promise<void> {
@@ -33,6 +34,6 @@ export function keyCounter(service: Pick<KeyValues, "list">): () => Promise<numb
   return async () => {
     if (performance.now() >= nextMs) counting ??= count();
     if (counting) await Promise.race([counting, sleep(WAIT_MS, undefined, { ref: false })]);
-    return keys;
+    return keys === undefined ? [] : [{ labels: {}, value: keys }];
   };
 }

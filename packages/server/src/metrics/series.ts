@@ -83,7 +83,7 @@ export class Series {
   /** A metric with any labels, whose lines are counted elsewhere. A `Histogram` takes no totals. */
   table(
     name: string,
-    type: "counter" | "histogram",
+    type: "counter" | "gauge" | "histogram",
     help: string,
     read: () => readonly Sample[] | Promise<readonly Sample[]>,
   ): void {
