@@ -60,7 +60,7 @@ test("H241, H242: among 50 quiet clients, the runbook finds the busy and the lar
   }).ok<Record<"AccessorID" | "SecretID", string>>("PUT acl/bootstrap");
   const hammer = new ConsulApi(agent, { "x-consul-token": SecretID });
   const session = await eventually("a session", () =>
-    hammer.ok<{ ID: string }>("PUT session/create", { TTL: "60s" }),
+    hammer.ok<{ ID: string }>("PUT session/create", { TTL: "1h" }),
   );
   const hit = () => hammer.ok("PUT kv/jobs/queue/head", "x");
   // A slow machine may take longer than `top` looks back.
@@ -80,7 +80,9 @@ test("H241, H242: among 50 quiet clients, the runbook finds the busy and the lar
   assert.ok(!(await caucus("top --json --limit 100")).includes(SecretID));
 
   const operator = await userOf("operator", 1, ["operator"]);
-  const seen = await operator.top();
+  await new ConsulApi(agent).ask("kv/anonymous");
+  const seen = await operator.top({ limit: 100 });
+  assert.doesNotMatch(seen.callers.map(({ name }) => name).join(), /consul:0{8}-/);
   assert.deepEqual([seen.prefixes, seen.isFiltered], [[], true]);
   await assert.rejects(operator.usage("logs/"), { code: "permission_denied" });
   await assert.rejects(filler.top(), { code: "permission_denied" });

@@ -50,9 +50,10 @@ export class Ticket implements RequestTicket {
     return this.#lifetime.isOpen;
   }
 
-  /** Its user once that is proved, and else its address. */
+  /** Its user once that is proved, and else its address. All anonymous clients would be one user. */
   get caller(): string {
-    const { call, client, connection } = this;
+    const { client, connection } = this;
+    const call = this.standing === "user" ? this.call : undefined;
     const known =
       (call && rightsOf(call.caller).permissions?.user) ?? addressCallers.get(connection);
     if (known !== undefined) return known;

@@ -143,6 +143,7 @@ export class Admission {
       this.#abandon(applicant);
       return;
     }
+    applicant.ticket.standing = standing;
     const pacer = this.#pacerOf(applicant);
     if (pacer !== undefined) {
       this.#pace(applicant, pacer, (refusal) =>
@@ -150,7 +151,6 @@ export class Admission {
       );
       return;
     }
-    applicant.ticket.standing = standing;
     const limit = applicant.takeSlot();
     if (limit !== undefined) throw this.#overloaded(limit);
     decide(applicant, "admitted");
