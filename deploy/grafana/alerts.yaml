@@ -74,6 +74,14 @@ groups:
         annotations:
           summary: The data of {{ $labels.instance }} differs from that of other members.
           runbook: docs/operating/runbook.md#caucusdatadiffers
+      - alert: CaucusStandbyLags
+        expr: caucus_raft_standby_lag_seconds > 10
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Standby {{ $labels.peer }} is {{ $value | humanizeDuration }} behind {{ $labels.instance }}.
+          runbook: docs/operating/runbook.md#caucusstandbylags
       - alert: CaucusClockWrong
         expr: caucus_raft_clock_error_seconds != 0
         for: 5m

@@ -200,6 +200,27 @@ test("a clock is a minute behind or ahead, and is set right", PROMTOOL, () =>
   }),
 );
 
+test("a standby falls behind, and catches up", PROMTOOL, () =>
+  withRecording({ size: 1 }, async (recording, cluster) => {
+    const leader = cluster.node(1);
+    const standby = await cluster.add({
+      label: 2,
+      flags: ["--join", leader.rpcAddress, "--standby"],
+    });
+    await standby.start();
+    await shows(leader, /standby_lag_seconds\S+ 0/);
+    await standby.kill();
+    await shows(leader, /standby_lag_seconds\S+ [1-9]\d/);
+    const ofLeader = new Recording([leader]);
+    await ofLeader.pass(4);
+    await ofLeader.fires("CaucusMemberAway", "CaucusStandbyLags");
+    await standby.start();
+    await shows(leader, /standby_lag_seconds\S+ 0/);
+    await recording.pass(3);
+    await recording.fires();
+  }),
+);
+
 test("a certificate has 13 days left", PROMTOOL, async () => {
   await using folder = await temporaryFolder();
   const secret = createSecret();

@@ -136,7 +136,7 @@ const HONOURED: Readonly<Record<string, RegExp>> = {
   consistency: /^(list|backup|discover|services\.(list|show|nodes|instancesOn|history))$/,
   limit: /^(list|listLocks|leases\.(show|list)|services\.history)$/,
   waitMs: /^(lock|elect)$/,
-  force: /^(promote|removeMember)$/,
+  force: /^(promote|demote|removeMember)$/,
   from: /^(watch|changes)$/,
 };
 

@@ -45,6 +45,7 @@ export const EVERY_CALL: Readonly<Record<string, Call>> = {
   explain: (client, options) => client.explain(options),
   reports: (client, options) => client.reports(options),
   addLearner: (client, options) => client.addLearner(2, options),
+  demote: (client, options) => client.demote(2, options),
   promote: (client, options) => client.promote(2, options),
   removeMember: (client, options) => client.removeMember(2, options),
   transferLeadership: (client, options) => client.transferLeadership(2, options),

@@ -107,6 +107,13 @@ export const ALERTS: readonly Alert[] = [
     summary: `The data of ${NODE} differs from that of other members.`,
   },
   {
+    name: "CaucusStandbyLags",
+    severity: "warning",
+    expression: "caucus_raft_standby_lag_seconds > 10",
+    minutes: 2,
+    summary: `Standby {{ $labels.peer }} is {{ $value | humanizeDuration }} behind ${NODE}.`,
+  },
+  {
     name: "CaucusClockWrong",
     severity: "warning",
     expression: "caucus_raft_clock_error_seconds != 0",

@@ -101,6 +101,12 @@ export const promoteSchema = adminSchema(
   bodyOf(["node_id"], { node_id: labelSchema, force: forceSchema }),
 );
 
+export const demoteSchema = adminSchema(
+  "Make a voter a learner. It stays one until it is promoted or readmitted.",
+  changed,
+  bodyOf(["node_id"], { node_id: labelSchema, force: forceSchema }),
+);
+
 export const removeMemberSchema = adminSchema(
   "Remove a voter or learner. It stays out until its id is readmitted.",
   changed,
@@ -116,6 +122,11 @@ export const membershipPolicySchema = adminSchema(
   answerOf({ success: { type: "boolean" }, ...policyProperties }),
   bodyOf([], {
     automatic: policyProperties.automatic,
+    hand_over: {
+      type: "boolean",
+      description:
+        "Whether a leader that limps hands over. Needs state level 12; `GET /api/cluster` shows it.",
+    },
     readmit: { ...labelsSchema, description: "Ids that autopilot may change again." },
   }),
 );
@@ -142,6 +153,7 @@ export interface AdminBodies {
   readonly "add-learner": FromSchema<typeof addLearnerSchema.body>;
   readonly "change-membership": FromSchema<typeof changeMembershipSchema.body>;
   readonly "membership-policy": FromSchema<typeof membershipPolicySchema.body>;
+  readonly demote?: FromSchema<typeof demoteSchema.body>;
   readonly promote: FromSchema<typeof promoteSchema.body>;
   readonly "remove-member": FromSchema<typeof removeMemberSchema.body>;
   readonly "transfer-leadership": FromSchema<typeof transferLeadershipSchema.body>;

@@ -30,6 +30,14 @@ export function answerOf<const Properties extends object>(
   return { type: "object", required, properties };
 }
 
+/** Like {@link answerOf}, with further fields that an older node does not send. */
+export function withOptional<const Optional extends object, const Properties extends object>(
+  optional: Optional,
+  properties: Properties,
+): Omit<Answer<Properties>, "properties"> & { readonly properties: Properties & Optional } {
+  return { ...answerOf(properties), properties: { ...properties, ...optional } };
+}
+
 /** How JSON text stands for bytes. */
 export const encoding = { type: "string", enum: ["utf-8", "base64"] } as const;
 export const optionalInteger = { type: ["integer", "null"] } as const;

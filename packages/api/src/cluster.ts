@@ -1,5 +1,5 @@
 /** Schemas of the routes that show the state of the cluster. */
-import { answerOf, optionalInteger, optionalString } from "./body.ts";
+import { answerOf, optionalInteger, optionalString, withOptional } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { gossipStateProperties } from "./gossip-state.ts";
 import { answerOrProblem, problemResponses } from "./problem.ts";
@@ -57,21 +57,27 @@ const memberFields = {
 
 const member = {
   description: "A member, as seen by one node.",
-  ...answerOf({
-    ...memberFields,
-    progress: {
-      ...optionalString,
-      description: "Replication state: probe, replicate or snapshot. Known only to the leader.",
+  ...withOptional(
+    {
+      zone: { type: "string", description: "Its --zone." },
+      is_standby: { type: "boolean", description: "True if it never votes; otherwise absent." },
     },
-    match_index: {
-      ...optionalInteger,
-      description: "Last log index that the member is known to have. Known only to the leader.",
+    {
+      ...memberFields,
+      progress: {
+        ...optionalString,
+        description: "Replication state: probe, replicate or snapshot. Known only to the leader.",
+      },
+      match_index: {
+        ...optionalInteger,
+        description: "Last log index that the member is known to have. Known only to the leader.",
+      },
+      last_contact_ms: {
+        ...optionalInteger,
+        description: "Time since Raft last heard from it, in ms. Known only to the leader.",
+      },
     },
-    last_contact_ms: {
-      ...optionalInteger,
-      description: "Time since Raft last heard from it, in ms. Known only to the leader.",
-    },
-  }),
+  ),
 } as const;
 
 export const policyProperties = {
@@ -140,22 +146,30 @@ export const stableStatus = answerOf({
 
 const status = {
   description: "The cluster, as seen by one node.",
-  ...answerOf({
-    ...statusFields,
-    members: { type: "array", items: member },
-    nominees: {
-      ...nominees,
-      items: answerOf({ ...nomineeFields, waits_for: { type: "string" } }),
+  ...withOptional(
+    {
+      hand_over: {
+        type: "boolean",
+        description: "The policy: whether a leader that limps hands over.",
+      },
     },
-    commit_index: { type: "integer" },
-    applied_index: { type: "integer" },
-    last_log_index: { type: "integer" },
-    compacted_index: { type: "integer" },
-    revision: {
-      type: "integer",
-      description: "Revision of the whole store; increases by one with each write.",
+    {
+      ...statusFields,
+      members: { type: "array", items: member },
+      nominees: {
+        ...nominees,
+        items: answerOf({ ...nomineeFields, waits_for: { type: "string" } }),
+      },
+      commit_index: { type: "integer" },
+      applied_index: { type: "integer" },
+      last_log_index: { type: "integer" },
+      compacted_index: { type: "integer" },
+      revision: {
+        type: "integer",
+        description: "Revision of the whole store; increases by one with each write.",
+      },
     },
-  }),
+  ),
 } as const;
 
 /** The cluster as one node sees it. */

@@ -4,6 +4,7 @@ export {
   addLearnerSchema,
   changeMembershipSchema,
   compactSchema,
+  demoteSchema,
   initSchema,
   membershipPolicySchema,
   promoteSchema,

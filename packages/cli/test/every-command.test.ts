@@ -39,6 +39,7 @@ const FORMS: Readonly<Record<string, readonly string[]>> = {
   "throttle delete": ["10.0.0.7"],
   "cluster add": ["2"],
   "cluster promote": ["2"],
+  "cluster demote": ["2"],
   "cluster remove": ["2"],
   "cluster policy": ["", "--automatic off"],
   "auth token create": ["a --roles reader"],

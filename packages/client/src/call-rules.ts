@@ -83,6 +83,7 @@ export const CALL_RULES: AllRules = {
     explain: ["read", CALL],
     reports: ["read", CALL],
     addLearner: ["write", _, options("rpcAddress", "wait")],
+    demote: ["write", _, options("force")],
     promote: ["write", _, options("force")],
     removeMember: ["write", _, options("force")],
     transferLeadership: ["write", _, CALL],

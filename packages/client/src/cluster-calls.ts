@@ -37,6 +37,8 @@ export interface VoterOptions extends CallOptions {
 export interface PolicyChange {
   /** Whether gossip may change the membership at all. */
   readonly automatic?: boolean;
+  /** Whether a leader that limps hands over to a quicker voter. */
+  readonly handOver?: boolean;
   /** Ids that automatic membership may act on again. */
   readonly readmit?: readonly number[];
 }
@@ -61,6 +63,8 @@ export interface ClusterCalls {
   addLearner(id: number, options?: LearnerOptions): Promise<MembershipReceipt>;
   /** Turns a learner that has caught up into a voter. */
   promote(id: number, options?: VoterOptions): Promise<MembershipReceipt>;
+  /** Turns a voter into a learner. Automatic membership leaves it alone until it is readmitted. */
+  demote(id: number, options?: VoterOptions): Promise<MembershipReceipt>;
   /** Removes a voter or learner. Automatic membership ignores it until it is readmitted. */
   removeMember(id: number, options?: VoterOptions): Promise<MembershipReceipt>;
   /** Transfers leadership to the voter `id`. If it is undefined, the leader chooses a voter. */
@@ -103,10 +107,14 @@ export function clusterCallsOf(loop: RequestLoop): ClusterCalls {
     async promote(id, { force, ...call } = {}): Promise<MembershipReceipt> {
       return await change("promote", forced(id, force), call, readMembershipReceipt);
     },
+    async demote(id, { force, ...call } = {}): Promise<MembershipReceipt> {
+      return await change("demote", forced(id, force), call, readMembershipReceipt);
+    },
     async removeMember(id, { force, ...call } = {}): Promise<MembershipReceipt> {
       return await change("remove-member", forced(id, force), call, readMembershipReceipt);
     },
-    async setMembershipPolicy(wanted, call): Promise<MembershipPolicy> {
+    async setMembershipPolicy({ handOver, ...rest }, call): Promise<MembershipPolicy> {
+      const wanted = handOver === undefined ? rest : { ...rest, hand_over: handOver };
       return await change("membership-policy", wanted, call, readMembershipPolicy);
     },
     async transferLeadership(id, call): Promise<void> {

@@ -269,6 +269,8 @@ describe("status", () => {
       knownStateLevel: undefined,
       lastContactMs: undefined,
       gossip: undefined,
+      zone: undefined,
+      isStandby: undefined,
     });
   });
 

@@ -65,7 +65,7 @@ const conditions = fc.oneof(
 );
 
 /** These operations wait for nodes that do not exist, or remove the node from its own cluster. */
-const NEEDS_OTHERS = /learner|\/join|\/leave|member|transfer|promote/;
+const NEEDS_OTHERS = /learner|\/join|\/leave|member|transfer|promote|demote/;
 
 /** Registers the tests, which send each operation `runs` random requests. */
 export function testRandomRequests(runs: number): void {
@@ -155,7 +155,9 @@ function isSuccess({ path, responses }: OpenApiOperation, status: number): boole
     ["/api/cluster/reports", "/api/locks", "/api/top", "/api/usage", "/api/throttles"].includes(
       path,
     ) && status === 503;
-  return status < 300 || isUpgrade || lacksSecret || lacksRegistry || lacksMember;
+  // The only voter can't be demoted. e2e/cluster/zones.test.ts has several.
+  const lacksVoters = path === "/api/demote" && status === 409;
+  return status < 300 || isUpgrade || lacksSecret || lacksRegistry || lacksMember || lacksVoters;
 }
 
 /** Made ten at a time, since most operations need only a few. */

@@ -133,6 +133,7 @@ const ROUTES = [
   "POST /api/membership-policy",
   "POST /api/metrics",
   "POST /api/promote",
+  "POST /api/demote",
   "GET /api/read",
   "POST /api/read",
   "GET /api/read/{key}",

@@ -15,6 +15,7 @@ export { hasEtcdUsers } from "./core/auth/permissions.ts";
 export { ofAcl } from "./core/auth/required-permission.ts";
 export { readThrottles, type Throttle } from "./core/auth/throttles.ts";
 export { roleNameProblem } from "./core/auth/validate-auth.ts";
+export { readHandOver, readPlacements, zoneProblem } from "./core/autopilot/autopilot-commands.ts";
 export { importCommand } from "./core/backup/imported-state.ts";
 export { isNeededToRead } from "./core/backup/needed-records.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
@@ -78,6 +79,7 @@ export {
   ETCD_USERS,
   type StoredPassword,
 } from "./model/auth-command.ts";
+export type { Placement } from "./model/command.ts";
 export {
   ACL_LEVELS,
   ACL_LIMITS,

@@ -43,6 +43,7 @@ export function stateOf(
     peers: members.map(({ key }) => peerOf(key, key === self ? 0 : 10)),
     candidates: new Set(learners.map(({ key }) => key)),
     policy: { automatic: false, paused: [] },
+    placements: new Map(),
     stateLevel: 2,
     ...more,
   };

@@ -96,7 +96,13 @@ export class JunkCaller {
     const other = "e".repeat(32);
     const promise = { asker: other, cluster: other, members };
     const known = { ...this.#values.pick(members), label: 77 };
-    const join = { member: known, lastIndex: 5, isDiscovered: false, stateLevel: 2 };
+    const join = {
+      member: known,
+      lastIndex: 5,
+      isDiscovered: false,
+      stateLevel: 2,
+      placement: { zone: "a", isStandby: false },
+    };
     const [method, body] = this.#values.pick(ADMIN_REQUESTS);
     const admin: AdminRequestMessage = { method, body, beginWithinMs: 500 };
     const { Admin, Identify, Invite, Join, Promise: Ask, Withdraw } = nodeCallService;

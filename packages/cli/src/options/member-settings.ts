@@ -32,6 +32,8 @@ export function defaultDataDir(label: number): string {
 
 /** Flags that a node without Raft refuses, because they would have no effect. */
 const MEMBER_FLAGS = [
+  "zone",
+  "standby",
   "rpcAddr",
   "dataDir",
   "join",
@@ -162,7 +164,9 @@ export function resolveMemberSettings(
       dataDirectory:
         storage === "memory" ? undefined : resolve(flags.dataDir ?? defaultDataDir(label)),
       join,
-      bootstrap: flags.bootstrap ?? isFirst(flags),
+      zone: flags.zone,
+      standby: flags.standby,
+      bootstrap: flags.bootstrap ?? (!flags.standby && isFirst(flags)),
       bootstrapExpect: flags.bootstrapExpect,
       heldLevel: flags.holdStateLevel,
       ...pickDeclared(NODE_OPTIONS, flags),

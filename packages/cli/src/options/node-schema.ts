@@ -66,6 +66,8 @@ export interface ClusterFlags extends AutopilotConfig {
   readonly storage: "auto" | "rocksdb" | "lmdb" | "memory";
   readonly holdStateLevel: number | undefined;
   readonly maxOpenFiles: number | undefined;
+  readonly zone: string | undefined;
+  readonly standby: boolean;
   /** Undefined: not set. Empty: there is no node to join. */
   readonly join: readonly string[] | undefined;
   readonly bootstrap: boolean | undefined;
@@ -230,6 +232,16 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
     AUTOPILOT_OPTIONS.replaceAfterMs,
     "How long the leader must not have heard from a member before a node with an empty disk can take over its label.",
   ),
+  zone: {
+    type: "text",
+    placeholder: "NAME",
+    defaultText: "none",
+    doc: "Names what can fail together with this member, such as eu-west-1a or a rack. Autopilot spreads the voters over the zones.",
+  },
+  standby: {
+    type: "flag",
+    doc: "The member receives all data, but never votes. A cluster that has lost its voters can be recovered from it.",
+  },
   deadVoterAfterMs: declared(
     AUTOPILOT_OPTIONS.deadVoterAfterMs,
     "With automatic membership: how long a voter must be silent, in gossip and in Raft, before a spare learner replaces it.",

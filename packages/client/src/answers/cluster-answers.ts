@@ -66,6 +66,10 @@ export interface MemberView {
   readonly matchIndex: number | undefined;
   /** Time since Raft last heard from it, in ms. Known only to the leader. */
   readonly lastContactMs: number | undefined;
+  /** Its --zone. */
+  readonly zone?: string | undefined;
+  /** True if it never votes; otherwise absent. */
+  readonly isStandby?: boolean | undefined;
 }
 export const readMemberView: Read<MemberView> = objectOf({
   id: ["id", number],
@@ -88,6 +92,8 @@ export const readMemberView: Read<MemberView> = objectOf({
   progress: ["progress", optional(text)],
   matchIndex: ["match_index", optional(number)],
   lastContactMs: ["last_contact_ms", optional(number)],
+  zone: ["zone", optional(text)],
+  isStandby: ["is_standby", optional(boolean)],
 });
 
 export interface MembershipPolicy {
@@ -163,6 +169,8 @@ export interface ClusterAnswer {
   readonly compactedIndex: number;
   /** Revision of the whole store; increases by one with each write. */
   readonly revision: number;
+  /** The policy: whether a leader that limps hands over. */
+  readonly handOver?: boolean | undefined;
 }
 export const readClusterAnswer: Read<ClusterAnswer> = objectOf({
   clusterId: ["cluster_id", optional(text)],
@@ -190,6 +198,7 @@ export const readClusterAnswer: Read<ClusterAnswer> = objectOf({
   lastLogIndex: ["last_log_index", number],
   compactedIndex: ["compacted_index", number],
   revision: ["revision", number],
+  handOver: ["hand_over", optional(boolean)],
 });
 
 /** The cluster, as seen by this node; undefined on a node that only gossips. */

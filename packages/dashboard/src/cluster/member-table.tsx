@@ -50,6 +50,8 @@ export function MemberTable({ known, members }: MemberTableProps): VNode {
             <th scope="row">{id}</th>
             <td>
               <RoleBadge member={member} />
+              {member.isStandby && " standby"}
+              {member.zone && <span class="faint"> in {visible(member.zone)}</span>}
             </td>
             <td class="code">
               <a href={hrefAt(apiAddress)} rel="noreferrer">

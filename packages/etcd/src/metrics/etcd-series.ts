@@ -82,13 +82,30 @@ function declareStorageSeries({ member, server }: ServiceParts): void {
   );
 }
 
-function declareNetworkSeries({ server }: ServiceParts, grpc: GrpcSessions): void {
+function declareNetworkSeries({ member, server }: ServiceParts, grpc: GrpcSessions): void {
   const series = server.metrics.series("etcd_network");
   series.counter("client_grpc_received_bytes_total", "Bytes from clients of gRPC.", () =>
     grpc.traffic("bytesRead"),
   );
   series.counter("client_grpc_sent_bytes_total", "Bytes to clients of gRPC.", () =>
     grpc.traffic("bytesWritten"),
+  );
+  series.table(
+    "peer_round_trip_time_seconds",
+    "histogram",
+    "Time of a call to a voter.",
+    async () => {
+      const ids = new Map(
+        member
+          .status()
+          .peers.map(({ member: { key, label } }) => [`${label}`, shortId(key).toString(16)]),
+      );
+      const lines = await server.metrics.series("caucus_raft").samples("peer_round_trip_seconds");
+      return lines.map(({ labels: { peer, ...labels }, ...line }) => ({
+        ...line,
+        labels: { ...labels, To: ids.get(`${peer}`) ?? "" },
+      }));
+    },
   );
   for (const [name, help, label, field] of [
     ["peer_sent_failures_total", "Messages that could not be sent to a member.", "To", "dropped"],

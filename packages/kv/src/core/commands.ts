@@ -16,6 +16,7 @@ import { TOKEN } from "../wire/lock-codec.ts";
 import { AUTH_COMMANDS } from "./auth/auth-commands.ts";
 import { onKeys, type RequiredPermission } from "./auth/required-permission.ts";
 import { THROTTLE_COMMANDS } from "./auth/throttles.ts";
+import { AUTOPILOT_COMMANDS } from "./autopilot/autopilot-commands.ts";
 import { BACKUP_COMMANDS } from "./backup/backup-status.ts";
 import { CLIENT_ADDRESS_COMMANDS } from "./client-addresses.ts";
 import {
@@ -80,6 +81,7 @@ const TYPES: CommandFamily<Command> = {
   ...LEVEL_COMMANDS,
   ...BACKUP_COMMANDS,
   ...CLIENT_ADDRESS_COMMANDS,
+  ...AUTOPILOT_COMMANDS,
   ...INSTANCE_COMMANDS,
   ...NODE_COMMANDS,
   ...ENTRY_COMMANDS,

@@ -32,6 +32,8 @@ export type Command =
   | SetBackupStatus
   | SetClientAddress
   | SetThrottle
+  | SetPlacement
+  | SetHandOver
   | LeaseCommand
   | LockCommand
   | AuthCommand
@@ -161,6 +163,24 @@ export interface OpenSession {
 export interface CloseSession {
   readonly kind: "close-session";
   readonly session: number;
+}
+
+/** Where a member is, and whether it never votes. The empty text is no zone. */
+export interface Placement {
+  readonly zone: string;
+  readonly isStandby: boolean;
+}
+
+export interface SetPlacement extends Placement {
+  readonly kind: "set-placement";
+  /** The member's key. */
+  readonly member: string;
+}
+
+/** Sets whether a leader that limps hands over. */
+export interface SetHandOver {
+  readonly kind: "set-hand-over";
+  readonly isOn: boolean;
 }
 
 /** Changes the policy for automatic membership. Labels are positive safe integers. */

@@ -69,6 +69,8 @@ export const STATE_LEVEL = {
   fleets: 12,
   /** Also 0.6.0: a revision keeps its date and its user (K170). */
   datedHistory: 12,
+  /** Also 0.6.0: zones, standbys, and a leader that hands over when it limps (N270 to N275). */
+  zones: 12,
 } as const;
 
 /** The newest state level that this build knows. */

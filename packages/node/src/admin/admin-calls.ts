@@ -35,8 +35,10 @@ import type {
   DigestRequest,
   DiskOrders,
   DiskReport,
+  HandOverNote,
   HashReport,
   MemberHash,
+  VoterPace,
 } from "./admin-reports.ts";
 import {
   type Field,
@@ -79,6 +81,8 @@ export interface AdminCalls {
     MemberReport
   >;
   readonly "digest-keys": Call<DigestRequest, { readonly digest: string }>;
+  /** From one voter to another. */
+  readonly "ping-voter": Call<HandOverNote & { readonly key: string }, VoterPace>;
   readonly "report-disk": Call<DiskReport, DiskOrders>;
 }
 
@@ -218,6 +222,17 @@ const FIELDS: {
   "digest-keys": {
     request: { cluster: key, revision: index, from: text, to: optional(text) },
     result: { digest: sha256 },
+  },
+  "ping-voter": {
+    request: { key, chosenTerm: optional(index), doublings: optional(index) },
+    result: {
+      roundTrips: listOf(
+        "round trips",
+        objectOf("a round trip", { key, medianMs: time, leastMs: time }),
+        MEMBERS_MAX,
+      ),
+      isFit: flag,
+    },
   },
   "report-disk": {
     request: {

@@ -54,3 +54,25 @@ export interface ComparedHashes {
   readonly span?: ComparedSpan | undefined;
   readonly hashes: readonly MemberHash[];
 }
+
+/** The latest pings to one voter. */
+export interface RoundTrip {
+  readonly key: string;
+  readonly medianMs: number;
+  readonly leastMs: number;
+}
+
+/** A voter's answer to a ping. */
+export interface VoterPace {
+  readonly roundTrips: readonly RoundTrip[];
+  /** Whether its disk and clock are good, and it has applied the log. */
+  readonly isFit: boolean;
+}
+
+/** What a ping says just after a transfer of leadership. */
+export interface HandOverNote {
+  /** An operator has chosen the leader of this term. */
+  readonly chosenTerm?: number | undefined;
+  /** Autopilot has handed over, and the pause before the next time is doubled so often. */
+  readonly doublings?: number | undefined;
+}

@@ -217,6 +217,8 @@ export interface DiscoveredNode {
 
 export interface MembershipView {
   readonly policy: MembershipPolicy;
+  /** Whether a leader that limps hands over. Default true. */
+  readonly handsOver?: boolean;
   /** What this node decided while it was the leader: at most 32 decisions, newest last. */
   readonly decisions: readonly MembershipDecision[];
   readonly discovered: readonly DiscoveredNode[];
@@ -246,6 +248,11 @@ export interface PeerStatus {
   readonly member: Member;
   readonly role: "voter" | "learner";
   readonly isSelf: boolean;
+  /** Both are absent for a member that names no zone, and is no standby. The empty text is no zone. */
+  readonly zone?: string;
+  readonly isStandby?: boolean;
+  /** @internal The member has all that the leader's log had so long ago. Only the leader knows. */
+  readonly lagMs?: number | undefined;
   /** @deprecated Use `isSelf`. */
   readonly self?: boolean;
   /** Only the leader knows this field, `matchIndex`, `lastContactMs` and `unconfirmedMs`. */

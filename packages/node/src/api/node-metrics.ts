@@ -12,6 +12,8 @@ export interface NodeObserver {
   committed(latencyMs: number): void;
   /** Called when storage has written and fsynced a batch. */
   synced(durationMs: number): void;
+  /** @internal Called for each voter every five seconds. */
+  measuredRoundTrip?(label: number, tookMs: number): void;
 }
 
 /** Appends in flight to one peer; known only to the leader. */

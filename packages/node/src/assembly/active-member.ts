@@ -18,6 +18,7 @@ import { DiskKeeper } from "../upkeep/disk/disk-keeper.ts";
 import { FirstCatchUp } from "../upkeep/first-catch-up.ts";
 import { HistoryComparison } from "../upkeep/history/history-comparison.ts";
 import { HistoryKeeper } from "../upkeep/history/history-keeper.ts";
+import { LeaderMonitor } from "../upkeep/leadership/leader-monitor.ts";
 import type { MemberContext, MemberJob } from "../upkeep/member-job.ts";
 import { LevelKeeper } from "../upkeep/state-level/level-keeper.ts";
 import { TableMonitor } from "../upkeep/table-monitor.ts";
@@ -50,6 +51,8 @@ export interface ActiveMember extends ActiveMemberParts {
   readonly clocks: ClockMonitor;
   readonly leases: LeaseKeeper;
   readonly disk: DiskKeeper;
+  /** @internal */
+  readonly leadership: LeaderMonitor;
   readonly firstCatchUp: FirstCatchUp;
 }
 
@@ -110,6 +113,7 @@ function withJobs(
     diskLines: (asker) => disk.leader.explain(asker),
   });
   const firstCatchUp = new FirstCatchUp(context);
+  const leadership = new LeaderMonitor(context);
   // Jobs start in this order, and their warnings are shown in it.
   const jobs: readonly MemberJob[] = [
     clocks,
@@ -124,6 +128,16 @@ function withJobs(
     firstCatchUp,
     new ClientAddressKeeper(context),
     new TableMonitor(context),
+    leadership,
   ];
-  return { ...context, jobs, autopilot, clusterMonitor, comparison, firstCatchUp, joinLoop };
+  return {
+    ...context,
+    jobs,
+    autopilot,
+    clusterMonitor,
+    comparison,
+    firstCatchUp,
+    joinLoop,
+    leadership,
+  };
 }

@@ -28,6 +28,7 @@ function harness(route: Route) {
     applied,
     routing: { route },
     raft: { status: () => ({ appliedIndex: 7 }) },
+    leadership: { respectTransfer: () => undefined },
     autopilot: {
       explain: () => "explained",
       operator: { transferLeadership: async (label: unknown) => void transfers.push(label) },

@@ -62,6 +62,7 @@ export class Administration {
       const canAnswer =
         method === "digest-keys" ||
         method === "report-member" ||
+        method === "ping-voter" ||
         active.routing.route.kind === "self";
       if (!canAnswer) throw replyError({ kind: "not-leader" });
       const result = JSON.stringify(await run(active, method, input, deadlineMs));
@@ -162,8 +163,9 @@ const RUNNERS: Runners = {
   "change-membership": ({ autopilot }, input) => autopilot.operator.changeMembership(input),
   "remove-member": ({ autopilot }, input) => autopilot.operator.removeMember(input),
   "set-membership-policy": ({ autopilot }, input) => autopilot.policy.change(input),
-  "transfer-leadership": async ({ autopilot }, { label }) => {
+  "transfer-leadership": async ({ autopilot, leadership }, { label }) => {
     await autopilot.operator.transferLeadership(label);
+    leadership.respectTransfer();
     return {};
   },
   explain: async ({ autopilot }, { key }) => autopilot.explain(key, false),
@@ -183,6 +185,10 @@ const RUNNERS: Runners = {
   "report-member": async ({ report, self }, { key, traffic }) => {
     if (key !== self.key) throw new CaucusError("not_found", "another node has this address now");
     return report(traffic);
+  },
+  "ping-voter": async ({ leadership, self }, { key, ...note }) => {
+    if (key !== self.key) throw new CaucusError("not_found", "another node has this address now");
+    return leadership.answer(note);
   },
   "report-disk": async ({ disk }, report) => disk.answer(report),
   "compare-history": async ({ comparison }, report) => comparison.answer(report),

@@ -422,7 +422,7 @@ export class MemberService implements KvService {
       (question, timeoutMs) => this.administration.askLeader("explain", question, timeoutMs),
     );
     // Add this node's own warnings: an explanation from the leader does not include them.
-    return { ...told, leader: [...told.leader, ...statusView(this.#parts).warnings] };
+    return { ...told, leader: [...new Set([...told.leader, ...statusView(this.#parts).warnings])] };
   }
 
   /** Handles a request that another member sent because it believes this node leads. */

@@ -1,3 +1,4 @@
+import { readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import type {
   BootstrapPromise,
   Identity,
@@ -33,6 +34,8 @@ export function createNodeCallHandler(
         yieldsTo: shutdown.yielding?.to,
         ended: ended.all,
         origins: lifecycle.active?.clusterMonitor.origins ?? [],
+        placement: node.placement,
+        knowsPlacements: !node.signal.aborted && readStateLevel(node.state) >= STATE_LEVEL.zones,
         wallMs: clock.wallMs(),
       };
       return { ...who, startCounter, lastIndex, leader, members, receipts: receipts.table };

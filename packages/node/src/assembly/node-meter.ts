@@ -87,6 +87,11 @@ export class NodeMeter implements NodeMetrics {
     this.#observer?.committed(latencyMs);
   }
 
+  /** @internal */
+  measuredRoundTrip(label: number, tookMs: number): void {
+    this.#observer?.measuredRoundTrip?.(label, tookMs);
+  }
+
   report({ events, raft, state }: ReportedMember, warnings: readonly string[]): MemberReport {
     const disk = this.#node.storage.space?.reading;
     return {

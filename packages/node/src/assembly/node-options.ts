@@ -1,4 +1,5 @@
 import {
+  CaucusError,
   isInRange,
   type Logger,
   OptionProblems,
@@ -9,6 +10,7 @@ import {
   silentLogger,
 } from "@caucus/base";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
+import { type Placement, zoneProblem } from "@caucus/kv/internal";
 import {
   MEMBERS_MAX,
   type RaftConfig,
@@ -64,6 +66,12 @@ export interface NodeOptions extends DeprecatedNodeOptions {
   readonly bootstrapExpect?: number | undefined;
   /** How long gossip must show no cluster before this node creates one, in ms. Default 3,000. */
   readonly gossipLookMs?: number | undefined;
+  /** Names what can fail together with this node. Autopilot spreads the voters over zones. Default: none. */
+  readonly zone?: string | undefined;
+  /** The node has all data, but never votes or creates a cluster. Default false. */
+  readonly standby?: boolean | undefined;
+  /** @internal The shortest pause between two hand-overs of limping leaders, for simulations. */
+  readonly handOverPauseMs?: number | undefined;
   /** Maximum number of open watches. Default 100,000. */
   readonly watchesMax?: number | undefined;
   /** Room that is set aside for when the disk is full. Default 0: chosen by the size of the disk. */
@@ -109,6 +117,10 @@ export interface NodeConfig extends NodeLimits {
   readonly join: readonly string[];
   readonly bootstrap: boolean;
   readonly bootstrapExpect: number | undefined;
+  /** @internal */
+  readonly placement?: Placement | undefined;
+  /** @internal */
+  readonly handOverPauseMs?: number | undefined;
   readonly autopilot: AutopilotLimits;
   readonly raft: RaftConfig;
   readonly raftDriver: RaftDriverConfig;
@@ -168,6 +180,8 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     join: options.join ?? [],
     bootstrap,
     bootstrapExpect,
+    placement: placementOf(options),
+    handOverPauseMs: options.handOverPauseMs,
     ...numbers,
     autopilot: { ...autopilot, reachableMs: 2 * raft.electionTimeoutMs },
     raft,
@@ -180,4 +194,17 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     heldLevel: options.heldLevel,
     requiresAuth: options.requiresAuth ?? options.security?.mode === "required",
   };
+}
+
+function placementOf({
+  bootstrap,
+  standby = false,
+  zone = "",
+}: NodeOptions): Placement | undefined {
+  const problem =
+    standby && bootstrap
+      ? "a standby never votes, so it can't bootstrap a cluster"
+      : zoneProblem(zone);
+  if (problem !== undefined) throw new CaucusError("invalid_argument", problem);
+  return zone !== "" || standby ? { zone, isStandby: standby } : undefined;
 }

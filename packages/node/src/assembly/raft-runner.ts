@@ -157,6 +157,7 @@ export class RaftRunner {
         ]),
         traffic: query && metrics.traffic?.(query),
       }),
+      measuredRoundTrip: (label, tookMs) => metrics.measuredRoundTrip(label, tookMs),
       presencesRenewed: (nodes) => registry.renewed(nodes),
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),

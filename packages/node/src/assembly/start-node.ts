@@ -62,6 +62,13 @@ export const SYSTEM_RUNTIME: Runtime = {
     const timer = setInterval(run, everyMs);
     return () => clearInterval(timer);
   },
+  processorUse() {
+    const { system, user } = process.cpuUsage();
+    return {
+      processorMs: (system + user) / 1_000,
+      activeMs: performance.eventLoopUtilization().active,
+    };
+  },
   openRpc: (options) => new GrpcNodeRpc(options),
   gossip: {},
 };

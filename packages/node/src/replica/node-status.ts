@@ -1,6 +1,7 @@
 /** Computes the status of a node, and whether it is ready, from one view of its state. */
 import { withDeprecated } from "@caucus/base";
 import { currentRevision, readLevelReports, readStateLevel, type StateReader } from "@caucus/kv";
+import { readPlacements } from "@caucus/kv/internal";
 import {
   type ClusterId,
   type Configuration,
@@ -163,7 +164,7 @@ function roleOf(raft: RaftStatus | undefined, self: MemberKey): NodeRole {
 }
 
 function peersOf(raft: RaftStatus, { reader, self }: StatusView): readonly PeerStatus[] {
-  const levels = readLevelReports(reader);
+  const [levels, placements] = [readLevelReports(reader), readPlacements(reader)];
   return raft.configuration.members.map((member) => {
     const progress = raft.peers.find((peer) => peer.key === member.key);
     const peer: PeerStatus = {
@@ -175,6 +176,8 @@ function peersOf(raft: RaftStatus, { reader, self }: StatusView): readonly PeerS
       lastContactMs: progress?.lastContactMs,
       knownStateLevel: levels.get(member.key),
       unconfirmedMs: progress?.unconfirmedMs,
+      lagMs: progress?.lagMs,
+      ...placements.get(member.key),
     };
     return withDeprecated(peer, { self: peer.isSelf });
   });

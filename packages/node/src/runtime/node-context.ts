@@ -1,5 +1,6 @@
 import type { Clock, Logger } from "@caucus/base";
 import type { StateStore } from "@caucus/kv";
+import type { Placement } from "@caucus/kv/internal";
 import type { Member } from "@caucus/raft";
 import type { NodeCalls } from "@caucus/rpc";
 import type { IdentityStore } from "@caucus/storage";
@@ -22,6 +23,8 @@ export interface NodeContext {
   /** @internal The level above which this node does not let its cluster rise. */
   readonly heldLevel?: number | undefined;
   readonly deadlines: Deadlines;
+  /** @internal Undefined if the node names no zone, and is no standby. */
+  readonly placement?: Placement | undefined;
   readonly stalls: StallMonitor;
   readonly slices: TimeSlices;
   readonly readers: Readers;

@@ -15,6 +15,13 @@ export interface Runtime {
   defer(turn: () => void): void;
   /** Calls `run` every `everyMs` until the returned function is called. */
   repeat(everyMs: number, run: () => void): () => void;
+  /**
+   * @internal The processor time of the process so far, and the time for which its event loop has had work.
+   * Without them, load can't be told from starvation, and a leader that limps does not hand over.
+   */
+  readonly processorUse?:
+    | (() => { readonly processorMs: number; readonly activeMs: number })
+    | undefined;
   openRpc(options: NodeRpcOptions): NodeRpc;
   /** Undefined fields use the gossip library's defaults. */
   readonly gossip: GossipRuntime;

@@ -99,7 +99,12 @@ export class GrpcNodeCalls implements NodeCalls {
 
   async join(address: string, request: JoinRequest, timeoutMs: number): Promise<JoinReply> {
     return fromJoinReplyMessage(
-      await this.#call(nodeCallService.Join, address, request, timeoutMs),
+      await this.#call(
+        nodeCallService.Join,
+        address,
+        { ...request, placement: request.placement ?? null },
+        timeoutMs,
+      ),
     );
   }
 

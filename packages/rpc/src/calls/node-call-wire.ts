@@ -29,9 +29,16 @@ const OLD_VERSION =
   "it runs Caucus 0.1.0, which is incompatible with this version: stop all nodes that run 0.1.0, then start them with this version";
 
 export function toIdentityMessage(identity: Identity): IdentityMessage {
-  const { cluster = "", leader = null, yieldsTo = "", ...same } = identity;
+  const {
+    cluster = "",
+    leader = null,
+    yieldsTo = "",
+    placement = null,
+    knowsPlacements = false,
+    ...same
+  } = identity;
   const receipts = toReceiptTableMessage(identity.receipts);
-  return { ...same, cluster, leader, yieldsTo, receipts };
+  return { ...same, cluster, leader, yieldsTo, placement, knowsPlacements, receipts };
 }
 
 /**
@@ -53,6 +60,8 @@ export function fromIdentityMessage(message: IdentityMessage): Identity {
     origins: checkClusters(message.origins, "origins"),
     receipts: fromReceiptTableMessage(message.receipts, "receipts"),
     wallMs: checkCounter(message.wallMs, "wallMs"),
+    ...(message.placement && { placement: message.placement }),
+    ...(message.knowsPlacements && { knowsPlacements: true }),
   };
 }
 
@@ -105,6 +114,7 @@ export function fromJoinMessage(message: JoinRequestMessage): JoinRequest {
     member: checkMember(message.member, "member"),
     lastIndex: checkCounter(message.lastIndex, "lastIndex"),
     isDiscovered: message.isDiscovered,
+    ...(message.placement && { placement: message.placement }),
     stateLevel: checkCounter(message.stateLevel, "stateLevel"),
   };
 }

@@ -33,6 +33,10 @@ export interface Identity {
   readonly receipts: ReceiptTable;
   /** Its wall clock, in ms since the epoch. */
   readonly wallMs: number;
+  /** @internal Absent if the node names no zone, and is no standby. */
+  readonly placement?: { readonly zone: string; readonly isStandby: boolean } | undefined;
+  /** @internal Whether the state level of its cluster has placements. */
+  readonly knowsPlacements?: boolean;
 }
 
 /**
@@ -65,6 +69,8 @@ export interface JoinRequest {
   readonly isDiscovered: boolean;
   /** As in {@link Identity}. */
   readonly stateLevel: number;
+  /** @internal */
+  readonly placement?: Identity["placement"];
 }
 
 export type JoinReply =

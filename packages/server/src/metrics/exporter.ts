@@ -12,7 +12,7 @@ import { declareDiskSeries } from "./disk-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
 import { keyCounter } from "./key-count.ts";
 import { processRegistry } from "./process-series.ts";
-import { declareRaftCounts, declareRaftSeries } from "./raft-series.ts";
+import { declareRaftCounts, declareRaftSeries, declareRoundTrips } from "./raft-series.ts";
 import { declareRegistrySeries } from "./registry-series.ts";
 import {
   declareAccessSeries,
@@ -62,7 +62,13 @@ export class Exporter {
       declareWatchSeries(registry, metrics);
       declareDiskSeries(registry, metrics);
       declareKvCounts(registry, metrics);
-      metrics.observe({ committed, synced: declareStorageSeries(registry, metrics) });
+      metrics.observe({
+        committed,
+        measuredRoundTrip: declareRoundTrips(registry, () =>
+          "peers" in this.#status ? this.#status.peers : [],
+        ),
+        synced: declareStorageSeries(registry, metrics),
+      });
     }
     if (backups !== undefined) declareBackupSeries(registry, () => backups.status());
     if (gossip !== undefined) declareGossipSeries(registry, gossip);

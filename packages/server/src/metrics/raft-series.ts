@@ -97,6 +97,15 @@ function declarePeerSeries(series: Series, status: () => NodeStatus): void {
       ),
   );
   series.gaugeBy(
+    "standby_lag_seconds",
+    "Age of the oldest entry that a standby lacks, or its silence; only on the leader.",
+    "peer",
+    () =>
+      byPeer(({ isStandby, lagMs, lastContactMs = 0 }) =>
+        isStandby && lagMs !== undefined ? Math.max(lagMs, lastContactMs) / 1_000 : undefined,
+      ),
+  );
+  series.gaugeBy(
     "peer_unconfirmed_seconds",
     "How long a peer has confirmed none of the entries sent to it.",
     "peer",
@@ -105,6 +114,19 @@ function declarePeerSeries(series: Series, status: () => NodeStatus): void {
         unconfirmedMs === undefined ? undefined : unconfirmedMs / 1_000,
       ),
   );
+}
+
+export function declareRoundTrips(
+  registry: Registry,
+  peers: () => readonly PeerStatus[],
+): (label: number, tookMs: number) => void {
+  const observe = new Series(registry, "caucus_raft").durationsBy(
+    "peer_round_trip_seconds",
+    "Time of a call to a voter.",
+    "peer",
+    () => peers().map(({ member }) => String(member.label)),
+  );
+  return (label, tookMs) => observe(String(label), tookMs);
 }
 
 type RaftCounts = NonNullable<NodeCounts["raft"]>;

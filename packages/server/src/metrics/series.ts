@@ -80,6 +80,29 @@ export class Series {
     return (durationMs) => seconds.observe(durationMs / 1_000);
   }
 
+  /** @internal Like `durations`, with one label. A value of it disappears once `present` lacks it. */
+  durationsBy(
+    name: string,
+    help: string,
+    label: string,
+    present: () => readonly string[],
+  ): (value: string, durationMs: number) => void {
+    const seen = new Set<string>();
+    const seconds = new Histogram({
+      ...this.#about(name, help),
+      labelNames: [label],
+      buckets: DURATION_BUCKETS_SECONDS,
+      collect() {
+        for (const value of seen)
+          if (!present().includes(value) && seen.delete(value)) this.remove(value);
+      },
+    });
+    return (value, durationMs) => {
+      seen.add(value);
+      seconds.observe({ [label]: value }, durationMs / 1_000);
+    };
+  }
+
   /** A metric with any labels, whose lines are counted elsewhere. A `Histogram` takes no totals. */
   table(
     name: string,

@@ -1,5 +1,5 @@
 /**
- * `caucus cluster explain|add|promote|remove|transfer`: manages the members of a running cluster.
+ * `caucus cluster explain|add|promote|demote|remove|transfer`: manages the members of a running cluster.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, printable } from "@caucus/base";
@@ -130,6 +130,22 @@ const PROMOTE: CliCommand = defineChange<VoterFlags>({
   },
 });
 
+const DEMOTE: CliCommand = defineChange<VoterFlags>({
+  name: "cluster demote",
+  summary: "makes a voter a learner",
+  about: [
+    "Takes the vote from a member, which can be the leader. It goes on receiving all data. Autopilot may give the vote to a spare, but not back to this node until it is readmitted.",
+  ],
+  positionals: [ID],
+  schema: VOTER_SCHEMA,
+  async run(flags, context, [text]) {
+    const id = idOf(text);
+    const receipt = await clientOf(flags).demote(id, { force: flags.force });
+    printChange(flags, context, `node ${id} is a learner`, receipt);
+    return "ok";
+  },
+});
+
 const REMOVE: CliCommand = defineChange<VoterFlags>({
   name: "cluster remove",
   summary: "removes a voter or learner from the cluster",
@@ -150,7 +166,7 @@ const TRANSFER: CliCommand = defineChange<ClientFlags>({
   name: "cluster transfer",
   summary: "hands over leadership to another voter",
   about: [
-    "Hands over leadership to the given voter or, without ID, to one that the leader chooses.",
+    "Hands over leadership to the given voter or, without ID, to one that the leader chooses. Autopilot leaves that leader alone, even if it is slow.",
   ],
   positionals: [{ ...ID, optional: true }],
   schema: ADMIN_SCHEMA,
@@ -208,6 +224,7 @@ const ADMIN_COMMANDS: readonly CliCommand[] = [
   EXPLAIN,
   ADD,
   PROMOTE,
+  DEMOTE,
   REMOVE,
   TRANSFER,
   POLICY_COMMAND,

@@ -7,6 +7,7 @@ import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
 
 interface PolicyFlags extends ClientFlags {
   readonly automatic: "as-it-is" | "on" | "off";
+  readonly handOver: "on" | "off" | undefined;
   readonly readmit: string | undefined;
 }
 
@@ -28,6 +29,13 @@ export const POLICY_COMMAND: CliCommand = defineChange<PolicyFlags>({
       default: "as-it-is",
       doc: "Turns automatic membership on or off.",
     },
+    handOver: {
+      type: "choice",
+      choices: ["on", "off"],
+      settableBy: "flag",
+      defaultText: "unchanged",
+      doc: "Whether a leader that is far away, or starved of processor time, hands over to a quicker voter.",
+    },
     readmit: {
       type: "text",
       settableBy: "flag",
@@ -36,21 +44,23 @@ export const POLICY_COMMAND: CliCommand = defineChange<PolicyFlags>({
     },
     ...ADMIN_SCHEMA,
   },
-  isChange: ({ automatic, readmit }) => automatic !== "as-it-is" || readmit !== undefined,
+  isChange: ({ automatic, handOver, readmit }) =>
+    automatic !== "as-it-is" || (readmit ?? handOver) !== undefined,
   async run(flags, context) {
     const { automatic, readmit } = flags;
     const client = clientOf(flags);
     const change = {
       ...(automatic === "as-it-is" ? {} : { automatic: automatic === "on" }),
+      ...(flags.handOver && { handOver: flags.handOver === "on" }),
       ...(readmit === undefined ? {} : { readmit: [idOf(readmit)] }),
     };
     const isChange = Object.keys(change).length > 0;
     const changed = isChange ? await client.setMembershipPolicy(change) : undefined;
     const view = await leaderView(client, flags);
     const policy = changed ?? view.policy;
-    const { decisions } = view;
+    const { decisions, handOver } = view;
     context.stdout.write(
-      flags.json ? jsonText({ policy, decisions }) : policyText(policy, decisions),
+      flags.json ? jsonText({ policy, hand_over: handOver, decisions }) : policyText(policy, view),
     );
     return "ok";
   },
@@ -58,7 +68,7 @@ export const POLICY_COMMAND: CliCommand = defineChange<PolicyFlags>({
 
 function policyText(
   { automatic, paused }: MembershipPolicy,
-  decisions: ClusterView["decisions"],
+  { decisions, handOver }: ClusterView,
 ): string {
   const lines = decisions.map(
     ({ decision, reason, time }) => `  ${time}  ${printable(`${decision}: ${reason}`)}`,
@@ -66,6 +76,7 @@ function policyText(
   return [
     `automatic membership: ${automatic ? "on" : "off"}`,
     `left alone: ${paused.length === 0 ? "no nodes" : paused.join(", ")}`,
+    ...(handOver === undefined ? [] : [`hand-over of a slow leader: ${handOver ? "on" : "off"}`]),
     "last decisions of the leader:",
     ...(lines.length === 0 ? ["  none"] : lines),
     "",

@@ -83,7 +83,8 @@ function readableText(seen: ClusterView, reports: readonly NodeReport[]): string
   const rows = reports.map(({ endpoint, member, view, error }) => [
     String(member?.id ?? view?.node.id ?? "?"),
     endpoint,
-    member?.role ?? "no",
+    (member?.isStandby ? "standby" : (member?.role ?? "no")) +
+      (member?.zone ? ` in ${member.zone}` : ""),
     view === undefined ? "no answer" : roleText(view),
     ...[view?.term, view?.commitIndex, view?.appliedIndex, view?.lastLogIndex].map(numberText),
     view?.node.version ?? error?.message ?? "",

@@ -4,6 +4,7 @@ import {
   type ChangedBody,
   changeMembershipSchema,
   compactSchema,
+  demoteSchema,
   initSchema,
   membershipPolicySchema,
   promoteSchema,
@@ -77,6 +78,12 @@ function registerChangeRoutes(app: TypedApp, context: RouteContext): void {
       changedBody(await promote(context, checkLabel(node_id, "node_id"), force)),
   );
   app.post(
+    "/api/demote",
+    { access: "cluster:operate", schema: demoteSchema },
+    async ({ body: { force = false, node_id } }) =>
+      changedBody(await demote(context, checkLabel(node_id, "node_id"), force)),
+  );
+  app.post(
     "/api/remove-member",
     { access: "cluster:operate", schema: removeMemberSchema },
     async ({ body }) => {
@@ -95,8 +102,9 @@ function registerPolicyRoutes(app: TypedApp, { administration }: RouteContext): 
   app.post(
     "/api/membership-policy",
     { access: "cluster:operate", schema: membershipPolicySchema },
-    async ({ body: { automatic, readmit } }) => {
+    async ({ body: { automatic, hand_over: isOn, readmit }, caller }) => {
       const labels = readmit?.map((label, place) => checkLabel(label, `readmit.${place}`));
+      if (isOn !== undefined) await caller.keyValues.write({ kind: "set-hand-over", isOn });
       const policy = await administration.setMembershipPolicy({
         ...(automatic === undefined ? {} : { automatic }),
         ...(labels === undefined ? {} : { readmit: labels }),
@@ -136,6 +144,29 @@ async function promote(
   }
   return administration.changeMembership({
     voters: [...voters, label],
+    expectedConfigurationIndex: configurationIndex,
+    force,
+  });
+}
+
+function demote(
+  { administration, node }: RouteContext,
+  label: number,
+  force: boolean,
+): Promise<MembershipResult> {
+  const { configuration, configurationIndex } = raftStatus(node);
+  const voters = voterLabels(configuration);
+  if (!voters.includes(label))
+    throw invalid(`node_id must be one of the voters ${voters.join(", ")}, not ${label}`);
+  if (voters.length === 1)
+    throw new CaucusError(
+      "conflict",
+      `node ${label} is the only voter; promote another one first`,
+      { reason: "last_voter" },
+    );
+  return administration.changeMembership({
+    voters: voters.filter((other) => other !== label),
+    retainDropped: true,
     expectedConfigurationIndex: configurationIndex,
     force,
   });

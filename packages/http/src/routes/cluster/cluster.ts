@@ -101,7 +101,7 @@ function summaryBody(
 }
 
 /** The fields that describe autopilot. */
-type AutopilotBody = Pick<ClusterBody, "decisions" | "nominees" | "policy">;
+type AutopilotBody = Pick<ClusterBody, "decisions" | "hand_over" | "nominees" | "policy">;
 
 function clusterBody(
   status: NodeStatus,
@@ -137,9 +137,15 @@ function clusterBody(
   };
 }
 
-function autopilotBody({ decisions, discovered, policy }: MembershipView): AutopilotBody {
+function autopilotBody({
+  decisions,
+  discovered,
+  handsOver = true,
+  policy,
+}: MembershipView): AutopilotBody {
   return {
     policy,
+    hand_over: handsOver,
     decisions: decisions.map(({ decision, reason, timeMs }) => ({
       time: new Date(timeMs).toISOString(),
       decision,
@@ -162,6 +168,8 @@ function membersBody(status: NodeStatus, gossip: GossipService | undefined): Mem
     api_addr: peer.member.apiAddress,
     rpc_addr: peer.member.rpcAddress,
     role: peer.role,
+    ...(peer.zone && { zone: peer.zone }),
+    ...(peer.isStandby && { is_standby: true }),
     is_self: peer.isSelf,
     is_leader: peer.member.key === status.leader?.key,
     progress: peer.progress ?? null,

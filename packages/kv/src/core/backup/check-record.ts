@@ -17,6 +17,7 @@ import { decodeSession } from "../../wire/session-codec.ts";
 import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readQuotas } from "../auth/quota-records.ts";
 import { readThrottles } from "../auth/throttles.ts";
+import { readHandOver } from "../autopilot/autopilot-commands.ts";
 import { readConsulHead } from "../consul/session-records.ts";
 import { readRetention } from "../history/retention.ts";
 import { readLastUndated } from "../history/revision-dates.ts";
@@ -66,6 +67,7 @@ function decodeMeta(value: Uint8Array, key: Uint8Array): unknown {
     readAppliedPosition,
     readConsulHead,
     readCounters,
+    readHandOver,
     readLastUndated,
     readMembershipPolicy,
     readOrigins,

@@ -10,6 +10,7 @@ import {
   MEMBERSHIP_KEY,
   nodeKey,
   ORIGINS_KEY,
+  PLACEMENTS_KEY,
   parseExpiryKey,
 } from "../../model/key-layout.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
@@ -97,6 +98,7 @@ function forgetMembers(state: PendingState): void {
     MEMBERSHIP_RECORD.encode({ ...readMembershipPolicy(state), paused: [] }),
   );
   state.delete(LEVELS_KEY);
+  state.delete(PLACEMENTS_KEY);
   state.delete(BACKUPS_KEY);
   state.delete(CLIENT_ADDRESSES_KEY);
 }

@@ -83,6 +83,8 @@ type KindWithoutSubjects =
   | "raise-state-level"
   | "set-backup-status"
   | "set-client-address"
+  | "set-placement"
+  | "set-hand-over"
   | "set-maintenance"
   | "create-consul-session"
   | "consul-txn"

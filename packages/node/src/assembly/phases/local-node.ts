@@ -60,6 +60,7 @@ export function openLocalNode(
     heldLevel: config.heldLevel,
     storage,
     runtime,
+    placement: config.placement,
     alarm,
     rests,
     rest: rests.rest,

@@ -1,4 +1,5 @@
 import type { MembershipPolicy } from "@caucus/kv";
+import type { Placement } from "@caucus/kv/internal";
 import {
   type ClusterId,
   type Configuration,
@@ -47,6 +48,7 @@ export interface AutopilotState {
   /** Learners that policy and operators allow to become voters. */
   readonly candidates: ReadonlySet<MemberKey>;
   readonly policy: MembershipPolicy;
+  readonly placements: ReadonlyMap<MemberKey, Placement>;
   /** The state level that every new member must know. */
   readonly stateLevel: number;
 }

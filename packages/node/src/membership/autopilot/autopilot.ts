@@ -1,7 +1,9 @@
-import { listNodes, readLevelReports, readStateLevel } from "@caucus/kv";
+import { listNodes, readLevelReports, readStateLevel, STATE_LEVEL } from "@caucus/kv";
+import { readHandOver, readPlacements } from "@caucus/kv/internal";
 import { type ClusterId, type MemberKey, memberOf } from "@caucus/raft";
 import type { DiscoveredNode, Explanation, MembershipView } from "../../api/kv-service.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
+import { recordPlacement } from "../../upkeep/placements.ts";
 import { holdWarning } from "../../upkeep/state-level/level-hold.ts";
 import { explainLevel } from "../../upkeep/state-level/level-rules.ts";
 import type { AutopilotLimits } from "./autopilot-options.ts";
@@ -14,6 +16,7 @@ import { commitDecision, DecisionLog } from "./membership-changes.ts";
 import { OperatorChanges } from "./operator-changes.ts";
 import { PolicyStore } from "./policy-store.ts";
 import { decideDeadLearner, decideVoters, explainLearner } from "./promoter.ts";
+import { Spread } from "./zone-rules.ts";
 
 /** Maximum number of discovered nodes in a view. */
 const DISCOVERED_MAX = 64;
@@ -39,11 +42,19 @@ function isCalm({ configuration, peers }: AutopilotState): boolean {
   );
 }
 
+/** The zones of the members that may vote. */
+function zonesOf({ configuration, placements }: AutopilotState): ReadonlySet<string> {
+  const named = configuration.members.flatMap(({ key }) => placements.get(key) ?? []);
+  return new Set(named.filter(({ isStandby }) => !isStandby).map(({ zone }) => zone));
+}
+
 /** Groups the parts that decide which nodes belong to this node's cluster. */
 export class Autopilot {
   readonly joinHandler: JoinHandler;
   readonly operator: OperatorChanges;
   readonly policy: PolicyStore;
+  /** @internal */
+  warning: string | undefined;
   readonly #parts: AutopilotParts;
   readonly #history: JoinHistory;
   readonly #decisions: DecisionLog;
@@ -60,6 +71,7 @@ export class Autopilot {
       history,
       self: self.key,
       policy: () => policy.current,
+      placements: () => readPlacements(state),
     });
     this.#history = history;
     this.#decisions = decisions;
@@ -79,9 +91,17 @@ export class Autopilot {
 
   /** While this node leads, decides regularly about voters and dead learners, and makes the changes. */
   async run(): Promise<void> {
-    const { clock, limits, raft, rest, signal, sleep } = this.#parts;
-    while (!signal.aborted) {
+    const { clock, limits, placement, raft, rest, self, signal, sleep } = this.#parts;
+    for (let recordedAt = 0; !signal.aborted; ) {
+      const { appliedIndex, lag } = raft.status();
+      if (lag.isCaughtUp && appliedIndex !== recordedAt) {
+        const recording = recordPlacement(this.#parts, self.key, placement);
+        if (recording) await recording;
+        else recordedAt = appliedIndex;
+      }
+      if (signal.aborted) return;
       const state = this.#observer.observe();
+      this.warning = this.#warningOf(state);
       const found = state && (decideVoters(state, limits) ?? decideDeadLearner(state, limits));
       if (found === undefined) {
         await (state === undefined || isCalm(state) ? rest : sleep)(LOOK_EVERY_MS);
@@ -107,6 +127,7 @@ export class Autopilot {
   view(): MembershipView {
     return {
       policy: this.policy.current,
+      handsOver: readHandOver(this.#parts.state),
       decisions: this.#decisions.decisions,
       discovered: this.#waiting(),
     };
@@ -134,9 +155,10 @@ export class Autopilot {
       nonVoters: [...this.#explainLearners(), ...waiting],
       policy: this.policy.current,
       deadVoterAfterMs: limits.deadVoterAfterMs,
+      isStandby: (key) => readPlacements(this.#parts.state).get(key)?.isStandby === true,
       otherClusters: this.#otherClusters(),
     });
-    const leader = [...explained.leader, ...this.#parts.diskLines(about)];
+    const leader = [...explained.leader, ...this.#zoneLines(seen), ...this.#parts.diskLines(about)];
     return { ...explained, leader, upgrade: this.upgrade() };
   }
 
@@ -147,6 +169,24 @@ export class Autopilot {
     const configuration = raft.configuration();
     const lines = explainLevel({ configuration, level, reports: readLevelReports(state) });
     return lines.concat(holdWarning(this.#parts) ?? []);
+  }
+
+  /** Only the leader knows which voters answer. Empty in a cluster without zones. */
+  #zoneLines(state: AutopilotState | undefined): readonly string[] {
+    if (state === undefined || zonesOf(state).size === 0) return [];
+    const critical = new Spread(state, this.#parts.limits.reachableMs).criticalZones();
+    return [critical.join("; ") || "the cluster survives the loss of any one zone"];
+  }
+
+  /** A cluster whose possible voters are all in one zone is meant to depend on it, and is not warned. */
+  #warningOf(seen: AutopilotState | undefined): string | undefined {
+    const { limits, placement, raft, self, state } = this.#parts;
+    if (placement !== undefined && readStateLevel(state) < STATE_LEVEL.zones)
+      return `--zone and --standby count only from state level ${STATE_LEVEL.zones}; see caucus cluster upgrade status`;
+    if (placement?.isStandby && raft.configuration().voters.includes(self.key))
+      return "this standby still votes, until others can do without it; after a recovery, start it without --standby";
+    if (seen === undefined || zonesOf(seen).size < 2) return undefined;
+    return new Spread(seen, limits.reachableMs).criticalZones().join("; ") || undefined;
   }
 
   /** Why each learner does not vote; empty if this node does not lead. */

@@ -31,6 +31,7 @@ export interface ExplanationView {
   /** Why each non-voter does not vote; only the leader knows. */
   readonly nonVoters: readonly string[];
   readonly policy: MembershipPolicy;
+  readonly isStandby?: (key: MemberKey) => boolean;
   readonly deadVoterAfterMs: number;
   /** Other Raft clusters whose nodes appear in the same gossip. */
   readonly otherClusters: readonly ClusterId[];
@@ -188,7 +189,7 @@ function isLate({ peers }: RaftStatus, key: MemberKey): boolean {
 /** Explains which node would replace a voter that stays away, or why none would. */
 function successionLine(view: ExplanationView, { label }: Member): string {
   const { deadVoterAfterMs, policy, raft } = view;
-  const { learners } = raft.configuration;
+  const learners = raft.configuration.learners.filter((key) => !view.isStandby?.(key));
   if (!policy.automatic)
     return "no node would replace it automatically, because automatic membership is off";
   if (policy.paused.includes(label)) {

@@ -1,8 +1,10 @@
 import { assertNever } from "@caucus/base";
+import { zoneProblem } from "@caucus/kv/internal";
 import { type Member, type MemberKey, memberOf } from "@caucus/raft";
 import type { JoinReply, JoinRequest } from "@caucus/rpc";
 import { changeError } from "../../api/refusals.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
+import { recordPlacement } from "../../upkeep/placements.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
 import type { JoinHistory } from "./join-history.ts";
@@ -57,6 +59,13 @@ export class JoinHandler {
     const decision = decideJoin(state, request, history.suspectIndex(key), limits);
     if (memberOf(state.configuration, key) !== undefined) {
       history.recordLog(request, acknowledgedIndex(state, key));
+    }
+    if (decision.kind !== "reply" && request.placement && !memberOf(state.configuration, key)) {
+      const problem = zoneProblem(request.placement.zone);
+      if (problem !== undefined) return { kind: "refused", message: problem };
+      // N272: before it is a learner, so that no leader can promote it without knowing what it is.
+      const failure = await recordPlacement(this.#parts, key, request.placement);
+      if (failure !== undefined) return { kind: "wait", message: failure };
     }
     switch (decision.kind) {
       case "reply":

@@ -27,6 +27,7 @@ export interface LeaderObserverParts
   readonly self: MemberKey;
   readonly transport: Pick<NodeTransport, "silentMs">;
   readonly policy: () => MembershipPolicy;
+  readonly placements?: () => AutopilotState["placements"];
   readonly neededLevel: () => number;
   readonly history: Pick<JoinHistory, "recentRequests">;
 }
@@ -89,6 +90,7 @@ export class LeaderObserver {
       })),
       candidates: candidatesOf(configuration, policy, history.recentRequests()),
       policy,
+      placements: this.#parts.placements?.() ?? new Map(),
       stateLevel: this.#parts.neededLevel(),
     };
   }

@@ -109,6 +109,19 @@ export function promote(
   );
 }
 
+/** Makes a voter a learner, and promotes others in the same change. */
+export function demote(
+  configuration: Configuration,
+  expectedConfigurationIndex: LogIndex,
+  demoted: MemberKey,
+  promoted: readonly MemberKey[],
+): MembershipChange {
+  const { learners, voters } = promote(configuration, expectedConfigurationIndex, promoted, [
+    demoted,
+  ]);
+  return changeTo(configuration, expectedConfigurationIndex, voters, [...learners, demoted]);
+}
+
 function changeTo(
   configuration: Configuration,
   expectedConfigurationIndex: LogIndex,

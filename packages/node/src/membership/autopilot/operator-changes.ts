@@ -10,6 +10,7 @@
  */
 
 import { CaucusError, type ErrorReason } from "@caucus/base";
+import { readPlacements } from "@caucus/kv/internal";
 import {
   type ClusterId,
   type Configuration,
@@ -32,6 +33,7 @@ import type {
 import { changeError, replyError, transferError } from "../../api/refusals.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
+import { recordPlacement } from "../../upkeep/placements.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
 import { objectionToVoters } from "./autopilot-state.ts";
 import { objectionToBuild } from "./join-rules.ts";
@@ -89,6 +91,14 @@ export class OperatorChanges {
     const members = labels.map((label) => memberForLabel(configuration, label));
     const voters = members.map((member) => member.key);
     for (const member of members) {
+      if (
+        !isVoter(configuration, member.key) &&
+        readPlacements(this.#parts.state).get(member.key)?.isStandby
+      )
+        throw conflict(
+          "refused_by_node",
+          `node ${member.label} is a standby, which never votes; restart it without --standby first`,
+        );
       if (request.force !== true && !isVoter(configuration, member.key))
         await this.#inTouch(member);
     }
@@ -238,6 +248,11 @@ export class OperatorChanges {
         `node ${label} was not added: ${objection}, and without --hold-state-level`,
       );
     }
+    const failure =
+      identity.placement &&
+      (await recordPlacement(this.#parts, identity.member.key, identity.placement));
+    if (failure !== undefined)
+      throw new CaucusError("unavailable", failure, { outcome: "not_applied" });
     return identity.member;
   }
 

@@ -6,6 +6,7 @@
  * N10: a learner with the label of a silent voter replaces it.
  * N33: a voter that neither gossip nor Raft has heard from for a long time is replaced by a spare
  * learner.
+ * N271, N272: a voter that has become a standby, or whose zone has too many, makes way for a spare.
  * N11: otherwise, the number of voters grows 1 → 3 → 5.
  * N34: voters change only while quorums of both the old and the new voters are responding.
  */
@@ -21,7 +22,14 @@ import {
 } from "@caucus/raft";
 import type { AutopilotLimits } from "./autopilot-options.ts";
 import { type AutopilotState, answersNow, awayMs, objectionToVoters } from "./autopilot-state.ts";
-import { type DecidedChange, describeMember, dropLearner, promote } from "./membership-changes.ts";
+import {
+  type DecidedChange,
+  demote,
+  describeMember,
+  dropLearner,
+  promote,
+} from "./membership-changes.ts";
+import { Spread } from "./zone-rules.ts";
 
 /** Autopilot adds no voters beyond this number, but an operator may. */
 const VOTERS_MAX = 5;
@@ -36,6 +44,8 @@ export function decideVoters(
   return (
     decideReplacement(state, limits) ??
     decideDeadVoter(state, limits) ??
+    decideStandby(state, limits) ??
+    decideSpread(state, limits) ??
     decideGrowth(state, limits)
   );
 }
@@ -71,6 +81,7 @@ export function explainLearner(
   const name = `node ${member.label} is a learner`;
   const replaced = heldBy(configuration, member);
   const voters = configuration.voters.length;
+  if (isStandby(state, member.key)) return `${name}: it is a standby, which never votes`;
   if (!state.candidates.has(member.key)) {
     const isPaused = policy.paused.includes(member.label);
     return isPaused
@@ -89,6 +100,12 @@ export function explainLearner(
   if (voters >= VOTERS_MAX) {
     return `${name}: there are ${voters} voters, and more than ${VOTERS_MAX} would slow the cluster down; ${spare}`;
   }
+  const grown = [
+    ...configuration.voters,
+    ...bestSpares(state, limits, configuration.voters, 1 + (voters % 2)),
+  ];
+  if (grown.length % 2 === 1 && new Spread(state, limits.reachableMs).isWorse(grown))
+    return `${name}: with ${grown.length} voters, the cluster would survive fewer losses of a zone; ${spare}`;
   if (voters % 2 === 1) {
     return `${name}: ${voters + 1} voters tolerate no more failures than ${voters}; it becomes a voter together with the next learner; until then, ${spare}`;
   }
@@ -114,8 +131,8 @@ function decideReplacement(
 }
 
 /**
- * If membership is automatic, replaces a dead voter with the spare learner that has the lowest
- * label. The voter that has been dead for the longest time is replaced first.
+ * If membership is automatic, replaces a dead voter with the spare that spreads the voters best,
+ * or else has the lowest label. The voter that has been dead for the longest time is replaced first.
  */
 function decideDeadVoter(
   state: AutopilotState,
@@ -123,13 +140,14 @@ function decideDeadVoter(
 ): DecidedChange | undefined {
   const { configuration, policy } = state;
   if (!policy.automatic) return undefined;
-  const [spare] = spareLearners(state, limits);
-  if (spare === undefined) return undefined;
   const dead = configuration.members
     .filter(({ key, label }) => isVoter(configuration, key) && !policy.paused.includes(label))
     .filter(({ key }) => unseenMs(state, key) >= limits.deadVoterAfterMs)
     .sort((a, b) => unseenMs(state, b.key) - unseenMs(state, a.key));
   for (const voter of dead) {
+    const staying = configuration.voters.filter((key) => key !== voter.key);
+    const spare = memberOf(configuration, bestSpares(state, limits, staying, 1)[0] ?? "");
+    if (spare === undefined) return undefined;
     const reason =
       `neither gossip nor Raft has heard from node ${voter.label} for ` +
       `${Math.round(unseenMs(state, voter.key))} ms`;
@@ -137,6 +155,47 @@ function decideDeadVoter(
     if (swap !== undefined) return swap;
   }
   return undefined;
+}
+
+/** A voter that is restarted as a standby gives up its vote, unless it has the only one. */
+function decideStandby(state: AutopilotState, limits: AutopilotLimits): DecidedChange | undefined {
+  const { voters } = state.configuration;
+  const standby = voters.find((key) => isStandby(state, key));
+  if (standby === undefined) return undefined;
+  const spares = bestSpares(
+    state,
+    limits,
+    voters.filter((key) => key !== standby),
+    1,
+  );
+  return decideDemotion(state, limits, standby, spares, "it is a standby");
+}
+
+function decideSpread(state: AutopilotState, limits: AutopilotLimits): DecidedChange | undefined {
+  const spread = new Spread(state, limits.reachableMs);
+  const spares = spareLearners(state, limits).map(({ key }) => key);
+  const swap = spread.mending(spares, (key) => !state.policy.paused.includes(labelOf(state, key)));
+  if (swap === undefined) return undefined;
+  const [added, demoted] = swap;
+  const reason = `zone ${spread.zoneOf(demoted)} has too many of the voters, and zone ${spread.zoneOf(added)} too few`;
+  return decideDemotion(state, limits, demoted, [added], reason);
+}
+
+function decideDemotion(
+  state: AutopilotState,
+  limits: AutopilotLimits,
+  demoted: MemberKey,
+  promoted: readonly MemberKey[],
+  reason: string,
+): DecidedChange | undefined {
+  const change = demote(state.configuration, state.configurationIndex, demoted, promoted);
+  if (objectionToVoters(state, change.voters, limits.reachableMs) !== undefined) return undefined;
+  const successor = promoted.map((key) => `, and node ${labelOf(state, key)} a voter`).join("");
+  return {
+    change,
+    summary: `node ${labelOf(state, demoted)} becomes a learner${successor}`,
+    reason,
+  };
 }
 
 function decideSwap(
@@ -167,12 +226,12 @@ function decideGrowth(state: AutopilotState, limits: AutopilotLimits): DecidedCh
   const voters = configuration.voters.length;
   const missing = voters % 2 === 0 ? 1 : 2;
   if (voters + missing > VOTERS_MAX) return undefined;
-  const promoted = spareLearners(state, limits).slice(0, missing);
-  if (promoted.length < missing) return undefined;
-  const keys = promoted.map(({ key }) => key);
+  const keys = bestSpares(state, limits, configuration.voters, missing);
+  if (keys.length < missing) return undefined;
   const after = [...configuration.voters, ...keys];
   if (objectionToVoters(state, after, limits.reachableMs) !== undefined) return undefined;
-  const labels = promoted.map(({ label }) => label).join(" and ");
+  if (new Spread(state, limits.reachableMs).isWorse(after)) return undefined;
+  const labels = keys.map((key) => labelOf(state, key)).join(" and ");
   return {
     change: promote(configuration, configurationIndex, keys, []),
     summary: `${missing === 1 ? "node" : "nodes"} ${labels} become voters, ${after.length} in all`,
@@ -184,7 +243,7 @@ function decideGrowth(state: AutopilotState, limits: AutopilotLimits): DecidedCh
 function readyLearners(state: AutopilotState, limits: AutopilotLimits): readonly Member[] {
   const { candidates, configuration } = state;
   return configuration.learners
-    .filter((key) => candidates.has(key) && isReady(state, limits, key))
+    .filter((key) => candidates.has(key) && !isStandby(state, key) && isReady(state, limits, key))
     .flatMap((key) => memberOf(configuration, key) ?? [])
     .sort((a, b) => a.label - b.label);
 }
@@ -194,6 +253,24 @@ function spareLearners(state: AutopilotState, limits: AutopilotLimits): readonly
   return readyLearners(state, limits).filter(
     (member) => heldBy(state.configuration, member) === undefined,
   );
+}
+
+function bestSpares(
+  state: AutopilotState,
+  limits: AutopilotLimits,
+  voters: readonly MemberKey[],
+  count: number,
+): readonly MemberKey[] {
+  const spares = spareLearners(state, limits).map(({ key }) => key);
+  return new Spread(state, limits.reachableMs).best(voters, spares, count);
+}
+
+function isStandby({ placements }: AutopilotState, key: MemberKey): boolean {
+  return placements.get(key)?.isStandby === true;
+}
+
+function labelOf({ configuration }: AutopilotState, key: MemberKey): number {
+  return memberOf(configuration, key)?.label ?? 0;
 }
 
 /** The voter that holds the learner's label under another key. */

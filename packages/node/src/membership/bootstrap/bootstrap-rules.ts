@@ -87,6 +87,28 @@ export type BootstrapStep =
    */
   | { readonly kind: "ask"; readonly members: readonly Member[]; readonly automatic: boolean };
 
+/** N272: a standby creates no cluster, and joins only one whose leaders all know what it is. */
+export function decideForStandby(view: BootstrapView): BootstrapStep {
+  const step = decideBootstrap(view);
+  if (step.kind !== "join")
+    return step.kind === "wait" && livingClusters(view).size > 0
+      ? wait(step.reason)
+      : wait("this node is a standby, and has found no cluster to join");
+  if (
+    peersOf(view).some(
+      ({ identity }) => identity?.cluster === step.cluster && identity.knowsPlacements,
+    )
+  )
+    return step;
+  return wait(
+    `a standby joins once cluster ${step.cluster} has state level 12; see caucus cluster upgrade status`,
+  );
+}
+
+function mayVote({ identity }: AskedPeer): boolean {
+  return identity?.placement?.isStandby !== true;
+}
+
 export function decideBootstrap(view: BootstrapView): BootstrapStep {
   const { listed, options } = view;
   // Until gossip has been watched for long enough, even clusters without a live member count: a
@@ -233,8 +255,9 @@ function decideExpected(
   expected: number,
 ): BootstrapStep {
   const found = new Map<MemberKey, Member>([[self.key, self]]);
-  for (const { identity } of listed) if (identity) found.set(identity.member.key, identity.member);
-  for (const { identity, key } of gossiped) {
+  for (const { identity } of listed.filter(mayVote))
+    if (identity) found.set(identity.member.key, identity.member);
+  for (const { identity, key } of gossiped.filter(mayVote)) {
     if (identity?.member.key === key) found.set(key, identity.member);
   }
   const members = [...found.values()].sort((a, b) => a.label - b.label);
@@ -257,7 +280,9 @@ function decideExpected(
 function decideListed({ listed, self }: BootstrapView): BootstrapStep {
   const missing = listed.filter(({ identity }) => identity === undefined);
   const others = new Map(
-    listed.flatMap(({ identity }) => (identity ? [[identity.member.key, identity.member]] : [])),
+    listed
+      .filter(mayVote)
+      .flatMap(({ identity }) => (identity ? [[identity.member.key, identity.member]] : [])),
   );
   const members = [self, ...others.values()];
   const lowest = lowestAddress([

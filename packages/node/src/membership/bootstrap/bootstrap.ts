@@ -16,6 +16,7 @@ import { BootstrapObserver, type BootstrapObserverParts } from "./bootstrap-obse
 import {
   type BootstrapView,
   decideBootstrap,
+  decideForStandby,
   livingClusters,
   objectionOfPeers,
   objectionToCreation,
@@ -119,6 +120,10 @@ export class Bootstrap {
    */
   async createAlone(force: boolean): Promise<void> {
     const { newIdentity, promises, self } = this.#parts;
+    if (this.#parts.placement?.isStandby)
+      throw new CaucusError("conflict", "a standby never votes, so it can't create a cluster", {
+        outcome: "not_applied",
+      });
     if (!force && promises.cluster === undefined) await this.#refuseSecondCluster();
     const promise = { asker: self.key, cluster: newIdentity(), members: [self] };
     await promises.promiseOneself(promise, false);
@@ -154,7 +159,7 @@ export class Bootstrap {
     // A restarting member briefly looks dead or names no cluster. Start watching gossip again from
     // the beginning, so that its cluster does not seem to be gone.
     if (living.size > 1) this.#observer.watchAgain(living);
-    const step = decideBootstrap(view);
+    const step = this.#parts.placement?.isStandby ? decideForStandby(view) : decideBootstrap(view);
     switch (step.kind) {
       case "wait":
         this.#wait(step.reason);

@@ -16,7 +16,8 @@ export type JoinAnswer =
   /** No member decided, and at least one runs a version with which this node can't communicate. */
   | { readonly kind: "other-version"; readonly message: string };
 
-export interface JoinerParts extends Pick<NodeContext, "calls" | "self" | "stateLevel"> {
+export interface JoinerParts
+  extends Pick<NodeContext, "calls" | "placement" | "self" | "stateLevel"> {
   /** The last index of this node's log; 0 if it is empty. */
   readonly lastIndex: () => number;
 }
@@ -38,13 +39,14 @@ export class Joiner {
     addresses: readonly string[],
     isDiscovered: boolean,
   ): Promise<JoinAnswer> {
-    const { lastIndex, self, stateLevel } = this.#parts;
+    const { lastIndex, placement, self, stateLevel } = this.#parts;
     const request: JoinRequest = {
       cluster,
       member: self,
       lastIndex: lastIndex(),
       isDiscovered,
       stateLevel,
+      ...(placement && { placement }),
     };
     const open = [...new Set(addresses)];
     const asked = new Set<string>();

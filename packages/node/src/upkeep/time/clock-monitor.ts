@@ -12,7 +12,7 @@ const HAND_OVER_EVERY_MS = 60_000;
 
 export type ClockMonitorParts = Pick<
   MemberContext,
-  "clock" | "identify" | "logger" | "raft" | "self" | "signal" | "sleep"
+  "clock" | "identify" | "logger" | "measuredRoundTrip" | "raft" | "self" | "signal" | "sleep"
 >;
 
 /** Compares the wall clocks of the voters. */
@@ -75,6 +75,7 @@ export class ClockMonitor {
       );
       // Another node may be using the address now.
       if (identity?.member.key !== key) return;
+      this.#parts.measuredRoundTrip?.(member.label, clock.monotonicMs() - askedMs);
       this.#clocks.heard(key, identity.wallMs, askedMs, clock.monotonicMs());
     });
     await Promise.all(asked);

@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file cluster.proto.
  */
 export const file_cluster: GenFile = /*@__PURE__*/
-  fileDesc("Cg1jbHVzdGVyLnByb3RvEgljYXVjdXMudjEiEQoPSWRlbnRpZnlSZXF1ZXN0IgYKBERvbmUihAMKCElkZW50aXR5EiEKBm1lbWJlchgBIAEoCzIRLmNhdWN1cy52MS5NZW1iZXISDwoHY2x1c3RlchgCIAEoCRIVCg1zdGFydF9jb3VudGVyGAMgASgEEhIKCmxhc3RfaW5kZXgYBCABKAQSIQoGbGVhZGVyGAUgASgLMhEuY2F1Y3VzLnYxLk1lbWJlchITCgtzdGF0ZV9sZXZlbBgHIAEoDRIiCgdtZW1iZXJzGAggAygLMhEuY2F1Y3VzLnYxLk1lbWJlchIRCgl5aWVsZHNfdG8YCSABKAkSDQoFZW5kZWQYCyADKAkSDwoHb3JpZ2lucxgMIAMoCRIzCghyZWNlaXB0cxgGIAMoCzIhLmNhdWN1cy52MS5JZGVudGl0eS5SZWNlaXB0c0VudHJ5Eg8KB3dhbGxfbXMYCiABKAQaRAoNUmVjZWlwdHNFbnRyeRILCgNrZXkYASABKAkSIgoFdmFsdWUYAiABKAsyEy5jYXVjdXMudjEuUmVjZWlwdHM6AjgBIlYKEEJvb3RzdHJhcFByb21pc2USDQoFYXNrZXIYASABKAkSDwoHY2x1c3RlchgCIAEoCRIiCgdtZW1iZXJzGAMgAygLMhEuY2F1Y3VzLnYxLk1lbWJlciJgCgxQcm9taXNlUmVwbHkSIgoHZ3JhbnRlZBgBIAEoCzIPLmNhdWN1cy52MS5Eb25lSAASEQoHcmVmdXNlZBgCIAEoCUgAEhEKB2NsdXN0ZXIYAyABKAlIAEIGCgRib2R5Ii0KC1Byb21pc2VOYW1lEg0KBWFza2VyGAEgASgJEg8KB2NsdXN0ZXIYAiABKAkigQEKC0pvaW5SZXF1ZXN0Eg8KB2NsdXN0ZXIYASABKAkSIQoGbWVtYmVyGAIgASgLMhEuY2F1Y3VzLnYxLk1lbWJlchISCgpsYXN0X2luZGV4GAQgASgEEhUKDWlzX2Rpc2NvdmVyZWQYBSABKAgSEwoLc3RhdGVfbGV2ZWwYBiABKA0imgEKCUpvaW5SZXBseRIjCghhY2NlcHRlZBgBIAEoCzIPLmNhdWN1cy52MS5Eb25lSAASKgoKbm90X2xlYWRlchgCIAEoCzIULmNhdWN1cy52MS5Ob3RMZWFkZXJIABIOCgR3YWl0GAMgASgJSAASEQoHcmVmdXNlZBgEIAEoCUgAEhEKB3JlbW92ZWQYBSABKAlIAEIGCgRib2R5Ii4KCU5vdExlYWRlchIhCgZsZWFkZXIYASABKAsyES5jYXVjdXMudjEuTWVtYmVyIkUKDEFkbWluUmVxdWVzdBIOCgZtZXRob2QYASABKAkSDAoEYm9keRgCIAEoCRIXCg9iZWdpbl93aXRoaW5fbXMYAyABKA0iawoKQWRtaW5SZXBseRImCgRkb25lGAQgASgLMhYuY2F1Y3VzLnYxLkFkbWluUmVzdWx0SAASJAoGZmFpbGVkGAUgASgLMhIuY2F1Y3VzLnYxLkZhaWx1cmVIAEIJCgdvdXRjb21lSgQIARAEIjIKC0FkbWluUmVzdWx0EgwKBGJvZHkYASABKAkSFQoNYXBwbGllZF9pbmRleBgCIAEoBCJ2CgdGYWlsdXJlEgwKBGNvZGUYASABKAkSDgoGcmVhc29uGAIgASgJEg8KB21lc3NhZ2UYAyABKAkSDwoHb3V0Y29tZRgEIAEoCRIOCgZsZWFkZXIYBSABKAQSGwoTcmV0cnlfYWZ0ZXJfc2Vjb25kcxgGIAEoDSI8Cg9Gb3J3YXJkZWRXcml0ZXMSKQoGd3JpdGVzGAEgAygLMhkuY2F1Y3VzLnYxLkZvcndhcmRlZFdyaXRlIlUKDkZvcndhcmRlZFdyaXRlEg4KBm51bWJlchgBIAEoBBIMCgRkYXRhGAIgASgMEhIKCnRpbWVvdXRfbXMYAyABKA0SEQoJcHJpbmNpcGFsGAQgASgMIj4KEEZvcndhcmRlZFJlcGxpZXMSKgoHcmVwbGllcxgBIAMoCzIZLmNhdWN1cy52MS5Gb3J3YXJkZWRSZXBseSLXAwoORm9yd2FyZGVkUmVwbHkSDgoGbnVtYmVyGAEgASgEEioKB2FwcGxpZWQYBiABKAsyFy5jYXVjdXMudjEuQXBwbGllZFdyaXRlSAASJQoKbm90X2xlYWRlchgHIAEoCzIPLmNhdWN1cy52MS5Eb25lSAASFAoKb3ZlcmxvYWRlZBgIIAEoCUgAEjQKB3JlZnVzZWQYCSABKA4yIS5jYXVjdXMudjEuRm9yd2FyZGVkUmVwbHkuUmVmdXNhbEgAEjIKB3Vua25vd24YCiABKA4yHy5jYXVjdXMudjEuRm9yd2FyZGVkUmVwbHkuRG91YnRIACJ5CgdSZWZ1c2FsEhEKDU9USEVSX1JFRlVTQUwQABIICgRMQVRFEAESEAoMSEFORElOR19PVkVSEAISDgoKU1VQRVJTRURFRBADEgwKCFNUT1BQSU5HEAQSEgoOTk9UX1VOREVSU1RPT0QQBRINCglESVNLX0ZVTEwQBiJWCgVEb3VidBIPCgtPVEhFUl9ET1VCVBAAEhEKDU5PVF9DT01NSVRURUQQARIPCgtOT1RfQVBQTElFRBACEgsKB1NLSVBQRUQQAxILCgdTVE9QUEVEEARCCQoHb3V0Y29tZUoECAIQBiI7CgxBcHBsaWVkV3JpdGUSDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBBIOCgZyZXN1bHQYAyABKAwypgMKB0NsdXN0ZXISOwoISWRlbnRpZnkSGi5jYXVjdXMudjEuSWRlbnRpZnlSZXF1ZXN0GhMuY2F1Y3VzLnYxLklkZW50aXR5Ej8KB1Byb21pc2USGy5jYXVjdXMudjEuQm9vdHN0cmFwUHJvbWlzZRoXLmNhdWN1cy52MS5Qcm9taXNlUmVwbHkSMwoIV2l0aGRyYXcSFi5jYXVjdXMudjEuUHJvbWlzZU5hbWUaDy5jYXVjdXMudjEuRG9uZRIxCgZJbnZpdGUSFi5jYXVjdXMudjEuUHJvbWlzZU5hbWUaDy5jYXVjdXMudjEuRG9uZRI0CgRKb2luEhYuY2F1Y3VzLnYxLkpvaW5SZXF1ZXN0GhQuY2F1Y3VzLnYxLkpvaW5SZXBseRI3CgVBZG1pbhIXLmNhdWN1cy52MS5BZG1pblJlcXVlc3QaFS5jYXVjdXMudjEuQWRtaW5SZXBseRJGCgdGb3J3YXJkEhouY2F1Y3VzLnYxLkZvcndhcmRlZFdyaXRlcxobLmNhdWN1cy52MS5Gb3J3YXJkZWRSZXBsaWVzKAEwAWIGcHJvdG8z", [file_peer]);
+  fileDesc("Cg1jbHVzdGVyLnByb3RvEgljYXVjdXMudjEiEQoPSWRlbnRpZnlSZXF1ZXN0IgYKBERvbmUixwMKCElkZW50aXR5EiEKBm1lbWJlchgBIAEoCzIRLmNhdWN1cy52MS5NZW1iZXISDwoHY2x1c3RlchgCIAEoCRIVCg1zdGFydF9jb3VudGVyGAMgASgEEhIKCmxhc3RfaW5kZXgYBCABKAQSIQoGbGVhZGVyGAUgASgLMhEuY2F1Y3VzLnYxLk1lbWJlchITCgtzdGF0ZV9sZXZlbBgHIAEoDRIiCgdtZW1iZXJzGAggAygLMhEuY2F1Y3VzLnYxLk1lbWJlchIRCgl5aWVsZHNfdG8YCSABKAkSDQoFZW5kZWQYCyADKAkSDwoHb3JpZ2lucxgMIAMoCRIzCghyZWNlaXB0cxgGIAMoCzIhLmNhdWN1cy52MS5JZGVudGl0eS5SZWNlaXB0c0VudHJ5Eg8KB3dhbGxfbXMYCiABKAQSJwoJcGxhY2VtZW50GA0gASgLMhQuY2F1Y3VzLnYxLlBsYWNlbWVudBIYChBrbm93c19wbGFjZW1lbnRzGA4gASgIGkQKDVJlY2VpcHRzRW50cnkSCwoDa2V5GAEgASgJEiIKBXZhbHVlGAIgASgLMhMuY2F1Y3VzLnYxLlJlY2VpcHRzOgI4ASItCglQbGFjZW1lbnQSDAoEem9uZRgBIAEoCRISCgppc19zdGFuZGJ5GAIgASgIIlYKEEJvb3RzdHJhcFByb21pc2USDQoFYXNrZXIYASABKAkSDwoHY2x1c3RlchgCIAEoCRIiCgdtZW1iZXJzGAMgAygLMhEuY2F1Y3VzLnYxLk1lbWJlciJgCgxQcm9taXNlUmVwbHkSIgoHZ3JhbnRlZBgBIAEoCzIPLmNhdWN1cy52MS5Eb25lSAASEQoHcmVmdXNlZBgCIAEoCUgAEhEKB2NsdXN0ZXIYAyABKAlIAEIGCgRib2R5Ii0KC1Byb21pc2VOYW1lEg0KBWFza2VyGAEgASgJEg8KB2NsdXN0ZXIYAiABKAkiqgEKC0pvaW5SZXF1ZXN0Eg8KB2NsdXN0ZXIYASABKAkSIQoGbWVtYmVyGAIgASgLMhEuY2F1Y3VzLnYxLk1lbWJlchISCgpsYXN0X2luZGV4GAQgASgEEhUKDWlzX2Rpc2NvdmVyZWQYBSABKAgSEwoLc3RhdGVfbGV2ZWwYBiABKA0SJwoJcGxhY2VtZW50GAcgASgLMhQuY2F1Y3VzLnYxLlBsYWNlbWVudCKaAQoJSm9pblJlcGx5EiMKCGFjY2VwdGVkGAEgASgLMg8uY2F1Y3VzLnYxLkRvbmVIABIqCgpub3RfbGVhZGVyGAIgASgLMhQuY2F1Y3VzLnYxLk5vdExlYWRlckgAEg4KBHdhaXQYAyABKAlIABIRCgdyZWZ1c2VkGAQgASgJSAASEQoHcmVtb3ZlZBgFIAEoCUgAQgYKBGJvZHkiLgoJTm90TGVhZGVyEiEKBmxlYWRlchgBIAEoCzIRLmNhdWN1cy52MS5NZW1iZXIiRQoMQWRtaW5SZXF1ZXN0Eg4KBm1ldGhvZBgBIAEoCRIMCgRib2R5GAIgASgJEhcKD2JlZ2luX3dpdGhpbl9tcxgDIAEoDSJrCgpBZG1pblJlcGx5EiYKBGRvbmUYBCABKAsyFi5jYXVjdXMudjEuQWRtaW5SZXN1bHRIABIkCgZmYWlsZWQYBSABKAsyEi5jYXVjdXMudjEuRmFpbHVyZUgAQgkKB291dGNvbWVKBAgBEAQiMgoLQWRtaW5SZXN1bHQSDAoEYm9keRgBIAEoCRIVCg1hcHBsaWVkX2luZGV4GAIgASgEInYKB0ZhaWx1cmUSDAoEY29kZRgBIAEoCRIOCgZyZWFzb24YAiABKAkSDwoHbWVzc2FnZRgDIAEoCRIPCgdvdXRjb21lGAQgASgJEg4KBmxlYWRlchgFIAEoBBIbChNyZXRyeV9hZnRlcl9zZWNvbmRzGAYgASgNIjwKD0ZvcndhcmRlZFdyaXRlcxIpCgZ3cml0ZXMYASADKAsyGS5jYXVjdXMudjEuRm9yd2FyZGVkV3JpdGUiVQoORm9yd2FyZGVkV3JpdGUSDgoGbnVtYmVyGAEgASgEEgwKBGRhdGEYAiABKAwSEgoKdGltZW91dF9tcxgDIAEoDRIRCglwcmluY2lwYWwYBCABKAwiPgoQRm9yd2FyZGVkUmVwbGllcxIqCgdyZXBsaWVzGAEgAygLMhkuY2F1Y3VzLnYxLkZvcndhcmRlZFJlcGx5ItcDCg5Gb3J3YXJkZWRSZXBseRIOCgZudW1iZXIYASABKAQSKgoHYXBwbGllZBgGIAEoCzIXLmNhdWN1cy52MS5BcHBsaWVkV3JpdGVIABIlCgpub3RfbGVhZGVyGAcgASgLMg8uY2F1Y3VzLnYxLkRvbmVIABIUCgpvdmVybG9hZGVkGAggASgJSAASNAoHcmVmdXNlZBgJIAEoDjIhLmNhdWN1cy52MS5Gb3J3YXJkZWRSZXBseS5SZWZ1c2FsSAASMgoHdW5rbm93bhgKIAEoDjIfLmNhdWN1cy52MS5Gb3J3YXJkZWRSZXBseS5Eb3VidEgAInkKB1JlZnVzYWwSEQoNT1RIRVJfUkVGVVNBTBAAEggKBExBVEUQARIQCgxIQU5ESU5HX09WRVIQAhIOCgpTVVBFUlNFREVEEAMSDAoIU1RPUFBJTkcQBBISCg5OT1RfVU5ERVJTVE9PRBAFEg0KCURJU0tfRlVMTBAGIlYKBURvdWJ0Eg8KC09USEVSX0RPVUJUEAASEQoNTk9UX0NPTU1JVFRFRBABEg8KC05PVF9BUFBMSUVEEAISCwoHU0tJUFBFRBADEgsKB1NUT1BQRUQQBEIJCgdvdXRjb21lSgQIAhAGIjsKDEFwcGxpZWRXcml0ZRINCgVpbmRleBgBIAEoBBIMCgR0ZXJtGAIgASgEEg4KBnJlc3VsdBgDIAEoDDKmAwoHQ2x1c3RlchI7CghJZGVudGlmeRIaLmNhdWN1cy52MS5JZGVudGlmeVJlcXVlc3QaEy5jYXVjdXMudjEuSWRlbnRpdHkSPwoHUHJvbWlzZRIbLmNhdWN1cy52MS5Cb290c3RyYXBQcm9taXNlGhcuY2F1Y3VzLnYxLlByb21pc2VSZXBseRIzCghXaXRoZHJhdxIWLmNhdWN1cy52MS5Qcm9taXNlTmFtZRoPLmNhdWN1cy52MS5Eb25lEjEKBkludml0ZRIWLmNhdWN1cy52MS5Qcm9taXNlTmFtZRoPLmNhdWN1cy52MS5Eb25lEjQKBEpvaW4SFi5jYXVjdXMudjEuSm9pblJlcXVlc3QaFC5jYXVjdXMudjEuSm9pblJlcGx5EjcKBUFkbWluEhcuY2F1Y3VzLnYxLkFkbWluUmVxdWVzdBoVLmNhdWN1cy52MS5BZG1pblJlcGx5EkYKB0ZvcndhcmQSGi5jYXVjdXMudjEuRm9yd2FyZGVkV3JpdGVzGhsuY2F1Y3VzLnYxLkZvcndhcmRlZFJlcGxpZXMoATABYgZwcm90bzM", [file_peer]);
 
 /**
  * @generated from message caucus.v1.IdentifyRequest
@@ -123,6 +123,20 @@ export type Identity = Message<"caucus.v1.Identity"> & {
    * @generated from field: uint64 wall_ms = 10;
    */
   wallMs: bigint;
+
+  /**
+   * Absent if the node names no zone, and is no standby.
+   *
+   * @generated from field: caucus.v1.Placement placement = 13;
+   */
+  placement?: Placement | undefined;
+
+  /**
+   * Whether the state level of its cluster has placements.
+   *
+   * @generated from field: bool knows_placements = 14;
+   */
+  knowsPlacements: boolean;
 };
 
 /**
@@ -131,6 +145,28 @@ export type Identity = Message<"caucus.v1.Identity"> & {
  */
 export const IdentitySchema: GenMessage<Identity> = /*@__PURE__*/
   messageDesc(file_cluster, 2);
+
+/**
+ * @generated from message caucus.v1.Placement
+ */
+export type Placement = Message<"caucus.v1.Placement"> & {
+  /**
+   * @generated from field: string zone = 1;
+   */
+  zone: string;
+
+  /**
+   * @generated from field: bool is_standby = 2;
+   */
+  isStandby: boolean;
+};
+
+/**
+ * Describes the message caucus.v1.Placement.
+ * Use `create(PlacementSchema)` to create a new message.
+ */
+export const PlacementSchema: GenMessage<Placement> = /*@__PURE__*/
+  messageDesc(file_cluster, 3);
 
 /**
  * @generated from message caucus.v1.BootstrapPromise
@@ -157,7 +193,7 @@ export type BootstrapPromise = Message<"caucus.v1.BootstrapPromise"> & {
  * Use `create(BootstrapPromiseSchema)` to create a new message.
  */
 export const BootstrapPromiseSchema: GenMessage<BootstrapPromise> = /*@__PURE__*/
-  messageDesc(file_cluster, 3);
+  messageDesc(file_cluster, 4);
 
 /**
  * @generated from message caucus.v1.PromiseReply
@@ -194,7 +230,7 @@ export type PromiseReply = Message<"caucus.v1.PromiseReply"> & {
  * Use `create(PromiseReplySchema)` to create a new message.
  */
 export const PromiseReplySchema: GenMessage<PromiseReply> = /*@__PURE__*/
-  messageDesc(file_cluster, 4);
+  messageDesc(file_cluster, 5);
 
 /**
  * @generated from message caucus.v1.PromiseName
@@ -216,7 +252,7 @@ export type PromiseName = Message<"caucus.v1.PromiseName"> & {
  * Use `create(PromiseNameSchema)` to create a new message.
  */
 export const PromiseNameSchema: GenMessage<PromiseName> = /*@__PURE__*/
-  messageDesc(file_cluster, 5);
+  messageDesc(file_cluster, 6);
 
 /**
  * @generated from message caucus.v1.JoinRequest
@@ -248,6 +284,11 @@ export type JoinRequest = Message<"caucus.v1.JoinRequest"> & {
    * @generated from field: uint32 state_level = 6;
    */
   stateLevel: number;
+
+  /**
+   * @generated from field: caucus.v1.Placement placement = 7;
+   */
+  placement?: Placement | undefined;
 };
 
 /**
@@ -255,7 +296,7 @@ export type JoinRequest = Message<"caucus.v1.JoinRequest"> & {
  * Use `create(JoinRequestSchema)` to create a new message.
  */
 export const JoinRequestSchema: GenMessage<JoinRequest> = /*@__PURE__*/
-  messageDesc(file_cluster, 6);
+  messageDesc(file_cluster, 7);
 
 /**
  * @generated from message caucus.v1.JoinReply
@@ -302,7 +343,7 @@ export type JoinReply = Message<"caucus.v1.JoinReply"> & {
  * Use `create(JoinReplySchema)` to create a new message.
  */
 export const JoinReplySchema: GenMessage<JoinReply> = /*@__PURE__*/
-  messageDesc(file_cluster, 7);
+  messageDesc(file_cluster, 8);
 
 /**
  * @generated from message caucus.v1.NotLeader
@@ -319,7 +360,7 @@ export type NotLeader = Message<"caucus.v1.NotLeader"> & {
  * Use `create(NotLeaderSchema)` to create a new message.
  */
 export const NotLeaderSchema: GenMessage<NotLeader> = /*@__PURE__*/
-  messageDesc(file_cluster, 8);
+  messageDesc(file_cluster, 9);
 
 /**
  * @generated from message caucus.v1.AdminRequest
@@ -350,7 +391,7 @@ export type AdminRequest = Message<"caucus.v1.AdminRequest"> & {
  * Use `create(AdminRequestSchema)` to create a new message.
  */
 export const AdminRequestSchema: GenMessage<AdminRequest> = /*@__PURE__*/
-  messageDesc(file_cluster, 9);
+  messageDesc(file_cluster, 10);
 
 /**
  * @generated from message caucus.v1.AdminReply
@@ -379,7 +420,7 @@ export type AdminReply = Message<"caucus.v1.AdminReply"> & {
  * Use `create(AdminReplySchema)` to create a new message.
  */
 export const AdminReplySchema: GenMessage<AdminReply> = /*@__PURE__*/
-  messageDesc(file_cluster, 10);
+  messageDesc(file_cluster, 11);
 
 /**
  * @generated from message caucus.v1.AdminResult
@@ -405,7 +446,7 @@ export type AdminResult = Message<"caucus.v1.AdminResult"> & {
  * Use `create(AdminResultSchema)` to create a new message.
  */
 export const AdminResultSchema: GenMessage<AdminResult> = /*@__PURE__*/
-  messageDesc(file_cluster, 11);
+  messageDesc(file_cluster, 12);
 
 /**
  * A CaucusError. Missing fields are empty or 0.
@@ -449,7 +490,7 @@ export type Failure = Message<"caucus.v1.Failure"> & {
  * Use `create(FailureSchema)` to create a new message.
  */
 export const FailureSchema: GenMessage<Failure> = /*@__PURE__*/
-  messageDesc(file_cluster, 12);
+  messageDesc(file_cluster, 13);
 
 /**
  * All writes that the sender forwards in one turn of its event loop.
@@ -468,7 +509,7 @@ export type ForwardedWrites = Message<"caucus.v1.ForwardedWrites"> & {
  * Use `create(ForwardedWritesSchema)` to create a new message.
  */
 export const ForwardedWritesSchema: GenMessage<ForwardedWrites> = /*@__PURE__*/
-  messageDesc(file_cluster, 13);
+  messageDesc(file_cluster, 14);
 
 /**
  * @generated from message caucus.v1.ForwardedWrite
@@ -504,7 +545,7 @@ export type ForwardedWrite = Message<"caucus.v1.ForwardedWrite"> & {
  * Use `create(ForwardedWriteSchema)` to create a new message.
  */
 export const ForwardedWriteSchema: GenMessage<ForwardedWrite> = /*@__PURE__*/
-  messageDesc(file_cluster, 14);
+  messageDesc(file_cluster, 15);
 
 /**
  * @generated from message caucus.v1.ForwardedReplies
@@ -521,7 +562,7 @@ export type ForwardedReplies = Message<"caucus.v1.ForwardedReplies"> & {
  * Use `create(ForwardedRepliesSchema)` to create a new message.
  */
 export const ForwardedRepliesSchema: GenMessage<ForwardedReplies> = /*@__PURE__*/
-  messageDesc(file_cluster, 15);
+  messageDesc(file_cluster, 16);
 
 /**
  * @generated from message caucus.v1.ForwardedReply
@@ -575,7 +616,7 @@ export type ForwardedReply = Message<"caucus.v1.ForwardedReply"> & {
  * Use `create(ForwardedReplySchema)` to create a new message.
  */
 export const ForwardedReplySchema: GenMessage<ForwardedReply> = /*@__PURE__*/
-  messageDesc(file_cluster, 16);
+  messageDesc(file_cluster, 17);
 
 /**
  * @generated from enum caucus.v1.ForwardedReply.Refusal
@@ -630,7 +671,7 @@ export type ForwardedReply_Refusal = (typeof ForwardedReply_Refusal)[keyof typeo
  * Describes the enum caucus.v1.ForwardedReply.Refusal.
  */
 export const ForwardedReply_RefusalSchema: GenEnum<ForwardedReply_Refusal> = /*@__PURE__*/
-  enumDesc(file_cluster, 16, 0);
+  enumDesc(file_cluster, 17, 0);
 
 /**
  * @generated from enum caucus.v1.ForwardedReply.Doubt
@@ -671,7 +712,7 @@ export type ForwardedReply_Doubt = (typeof ForwardedReply_Doubt)[keyof typeof Fo
  * Describes the enum caucus.v1.ForwardedReply.Doubt.
  */
 export const ForwardedReply_DoubtSchema: GenEnum<ForwardedReply_Doubt> = /*@__PURE__*/
-  enumDesc(file_cluster, 16, 1);
+  enumDesc(file_cluster, 17, 1);
 
 /**
  * @generated from message caucus.v1.AppliedWrite
@@ -700,7 +741,7 @@ export type AppliedWrite = Message<"caucus.v1.AppliedWrite"> & {
  * Use `create(AppliedWriteSchema)` to create a new message.
  */
 export const AppliedWriteSchema: GenMessage<AppliedWrite> = /*@__PURE__*/
-  messageDesc(file_cluster, 17);
+  messageDesc(file_cluster, 18);
 
 /**
  * @generated from service caucus.v1.Cluster

@@ -1,0 +1,109 @@
+/**
+ * How voters are spread over zones. Pure. All members without a zone count as one zone, so in a cluster
+ * without zones every choice is as good as any other.
+ */
+import type { MemberKey } from "@caucus/raft";
+import { type AutopilotState, answersNow } from "./autopilot-state.ts";
+
+type Keys = readonly MemberKey[];
+
+export class Spread {
+  readonly #state: AutopilotState;
+  readonly #isLive: (key: MemberKey) => boolean;
+
+  constructor(state: AutopilotState, reachableMs: number) {
+    this.#state = state;
+    this.#isLive = (key) => answersNow(state, key, reachableMs);
+  }
+
+  zoneOf(key: MemberKey): string {
+    return this.#state.placements.get(key)?.zone ?? "";
+  }
+
+  /** So many of `spares`, each from the zone that has the fewest voters by then. Among equals, the first. */
+  best(voters: Keys, spares: Keys, count: number): Keys {
+    const crowding = (key: MemberKey, among: Keys): number => this.#sharingZone(key, among).length;
+    const live = voters.filter(this.#isLive);
+    const [first, ...rest] = spares.toSorted(
+      (a, b) => crowding(a, live) - crowding(b, live) || crowding(a, voters) - crowding(b, voters),
+    );
+    return first === undefined || count === 0
+      ? []
+      : [first, ...this.best([...voters, first], rest, count - 1)];
+  }
+
+  /** N270: whether these voters would survive fewer losses of a zone: now, or once the silent ones are back. */
+  isWorse(after: Keys): boolean {
+    const { voters } = this.#state.configuration;
+    return [this.#isLive, () => true].some(
+      (counts) => this.#tolerance(after, counts) < this.#tolerance(voters, counts),
+    );
+  }
+
+  /** N271: the first of some swaps after which the cluster survives the loss of one more zone. */
+  mending(
+    spares: Keys,
+    isMovable: (key: MemberKey) => boolean,
+  ): readonly [added: MemberKey, demoted: MemberKey] | undefined {
+    const {
+      configuration: { voters },
+      self,
+    } = this.#state;
+    // While the members are being given their zones one by one, the spread is not known yet.
+    if (voters.some((key) => this.zoneOf(key) === "")) return undefined;
+    let first: readonly [MemberKey, MemberKey] | undefined;
+    for (let now = voters; ; ) {
+      const live = now.filter(this.#isLive);
+      const crowding = (key: MemberKey): number => this.#sharingZone(key, live).length;
+      const [added] = this.best(
+        now,
+        spares.filter((key) => !now.includes(key) && this.zoneOf(key) !== ""),
+        1,
+      );
+      const [demoted] = live
+        .filter(isMovable)
+        .sort((a, b) => crowding(b) - crowding(a) || Number(a === self) - Number(b === self));
+      if (added === undefined || demoted === undefined || crowding(demoted) - crowding(added) < 2)
+        return undefined;
+      now = now.map((key) => (key === demoted ? added : key));
+      if (this.isWorse(now)) return undefined;
+      first ??= [added, demoted];
+      if (this.#tolerance(now, this.#isLive) > this.#tolerance(voters, this.#isLive)) return first;
+    }
+  }
+
+  /** A sentence for each zone without which too few voters would answer. */
+  criticalZones(): readonly string[] {
+    const { voters } = this.#state.configuration;
+    const live = voters.filter(this.#isLive);
+    return this.#byZone(live)
+      .filter(([, count]) => 2 * (live.length - count) <= voters.length)
+      .map(([zone, count]) => {
+        const name = zone === "" ? "the voters without a zone" : `zone ${zone}`;
+        return `${name} must not fail: only ${live.length - count} of the ${voters.length} voters would answer`;
+      });
+  }
+
+  /** How many zones may fail, whichever they are, before the voters that count are no majority. */
+  #tolerance(voters: Keys, counts: (key: MemberKey) => boolean): number {
+    const counted = voters.filter(counts);
+    let [left, lost] = [counted.length, 0];
+    for (const [, count] of this.#byZone(counted)) {
+      left -= count;
+      if (2 * left > voters.length) lost++;
+    }
+    return lost;
+  }
+
+  /** The largest comes first. */
+  #byZone(keys: Keys): [zone: string, count: number][] {
+    const counts = new Map(
+      keys.map((key) => [this.zoneOf(key), this.#sharingZone(key, keys).length]),
+    );
+    return [...counts].sort(([, a], [, b]) => b - a);
+  }
+
+  #sharingZone(key: MemberKey, among: Keys): Keys {
+    return among.filter((other) => this.zoneOf(other) === this.zoneOf(key));
+  }
+}
