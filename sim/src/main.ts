@@ -11,7 +11,7 @@ const USAGE = `Usage:
   npm run sim -- --seeds 1000          run many seeds, and compare the counts with their floors
   npm run sim -- --mutants             show that every mutant is caught
 Options:
-  --raft, --gossip, --nodes, --registry   only this one of the simulations
+  --raft, --gossip, --nodes, --registry, --autopilot   only this one of the simulations
   --from N     the first seed of many (default 1)
   --steps N    events of the safety phase of each seed (default 10000)
   --jobs N     processes (default: one per core)
@@ -60,6 +60,7 @@ async function main(): Promise<boolean> {
       raft: { type: "boolean" },
       gossip: { type: "boolean" },
       nodes: { type: "boolean" },
+      autopilot: { type: "boolean" },
       registry: { type: "boolean" },
       from: { type: "string" },
       steps: { type: "string" },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { belowFloor } from "../src/kernel/counters.ts";
-import { GOSSIP, NODES, RAFT, REGISTRY } from "../src/run/kinds.ts";
+import { AUTOPILOT, GOSSIP, NODES, RAFT, REGISTRY } from "../src/run/kinds.ts";
 import { assertRepeats, countsOfCleanSeeds } from "./seed-checks.ts";
 
 test("further seeds give the same run, with and without a readable trace", async () => {
@@ -44,4 +44,9 @@ test("16 seeds of whole nodes break no property", async () => {
 test("100 seeds of the registry break no property and meet every kind of fault", async () => {
   const counts = await countsOfCleanSeeds(REGISTRY, 100, 10_000);
   assert.deepEqual(belowFloor(REGISTRY.floors, counts, 100), [], "less often than their floor");
+});
+
+test("66 seeds of autopilot break no property and meet every kind of fault", async () => {
+  const counts = await countsOfCleanSeeds(AUTOPILOT, 66, 0);
+  assert.deepEqual(belowFloor(AUTOPILOT.floors, counts, 66), [], "less often than their floor");
 });

@@ -1,7 +1,7 @@
 /** A few seeds of each simulation. simulation.long.test.ts has enough to meet every kind of fault. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GOSSIP, NODES, RAFT, REGISTRY } from "../src/run/kinds.ts";
+import { AUTOPILOT, GOSSIP, NODES, RAFT, REGISTRY } from "../src/run/kinds.ts";
 import { assertRepeats, countsOfCleanSeeds } from "./seed-checks.ts";
 
 test("the same seed gives the same run, with and without a readable trace", async () => {
@@ -27,4 +27,8 @@ test("3 seeds of whole nodes break no property", async () => {
 
 test("3 seeds of the registry break no property", async () => {
   await countsOfCleanSeeds(REGISTRY, 3, 10_000);
+});
+
+test("2 seeds of autopilot break no property", async () => {
+  await countsOfCleanSeeds(AUTOPILOT, 2, 0);
 });

@@ -40,6 +40,7 @@ export class Network {
   /** Number of partitions that block each link. */
   readonly #blocked: number[];
   readonly #flakiness: number[];
+  readonly #distancesMs = new Map<number, number>();
   /** When the last packet on each link arrives. */
   readonly #lastArrivalMs: number[];
 
@@ -105,6 +106,11 @@ export class Network {
     return () => setLoss(0);
   }
 
+  /** Every packet from or to this machine takes so much longer. */
+  setDistance(machine: number, oneWayMs: number): void {
+    this.#distancesMs.set(machine, oneWayMs);
+  }
+
   /** Ends partitions and flaky links. */
   heal(): void {
     this.#blocked.fill(0);
@@ -162,6 +168,9 @@ export class Network {
     const nowMs = this.#scheduler.nowMs;
     const last = this.#lastArrivalMs[link] ?? 0;
     let arrivalMs = nowMs + this.delayMs();
+    for (const [machine, oneWayMs] of this.#distancesMs)
+      if (machine === link % this.#size || machine === Math.floor(link / this.#size))
+        arrivalMs += oneWayMs;
     if (this.#options.ordered && !this.#dice.chance(this.#options.reorderRate)) {
       arrivalMs = Math.max(arrivalMs, last);
     }

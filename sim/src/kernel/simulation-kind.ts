@@ -23,7 +23,7 @@ export interface SimulationResult {
 
 /** A kind of cluster that can be simulated. */
 export interface SimulationKind {
-  readonly name: "raft" | "gossip" | "nodes" | "registry";
+  readonly name: "raft" | "gossip" | "nodes" | "registry" | "autopilot";
   /** All counters of a run, each with its minimum for a hundred seeds. */
   readonly floors: Readonly<Record<string, number>>;
   readonly mutants: readonly Mutant[];

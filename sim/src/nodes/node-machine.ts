@@ -28,6 +28,7 @@ export class NodeMachine implements NodeHost {
   readonly clock: MachineClock;
   /** Until this virtual time, events of the process are held back. */
   stalledUntilMs = 0;
+  readonly processorUse = { processorMs: 0, activeMs: 0 };
   diskOptions: DiskOptions;
   plan: NodePlan;
   /** The newest state level that the machine's build knows. */
@@ -113,6 +114,9 @@ export class NodeMachine implements NodeHost {
       join: join.map(addressOf),
       bootstrap,
       bootstrapExpect,
+      zone: this.plan.zone,
+      standby: this.plan.standby,
+      handOverPauseMs: options.handOverPauseMs,
       raft: options.raft,
       raftDriver: options.raftDriver,
       gossipLookMs,

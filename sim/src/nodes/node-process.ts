@@ -47,6 +47,7 @@ export interface NodeHost extends EventHost {
   readonly address: string;
   readonly stateLevel: number;
   readonly plan: NodePlan;
+  readonly processorUse: { readonly processorMs: number; readonly activeMs: number };
   readonly directory: SimulatedDirectory;
   nodeOptions(): NodeOptions;
   /** The process has ended by itself. If it can't be restarted as it is, `refusal` says why. */
@@ -288,6 +289,7 @@ export class NodeProcess implements NodePeer, DirectoryOwner {
       newIdentity: () => rng.hexId(),
       defer: (turn) => this.#loop.defer(turn),
       repeat: (everyMs, run) => this.#loop.interval(everyMs, run),
+      processorUse: options.handOverPauseMs ? () => this.machine.processorUse : undefined,
       openRpc: (rpcOptions) => {
         this.rpc = new VirtualRpc(this.#world, this, rpcOptions);
         return this.rpc;

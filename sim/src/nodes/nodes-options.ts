@@ -19,6 +19,8 @@ export interface NodePlan {
   readonly bootstrap: boolean;
   readonly bootstrapExpect: number | undefined;
   readonly gossipSeeds: readonly number[];
+  readonly zone?: string;
+  readonly standby?: boolean;
   /** When the node is first started, in virtual ms. */
   readonly startMs: number;
 }
@@ -93,6 +95,8 @@ export interface NodesSwarmOptions {
   readonly gossipLookMs: number;
   readonly settleMs: number;
   readonly deadVoterAfterMs: number;
+  /** Only with this do the machines tell their use of the processor, and leaders that limp hand over. */
+  readonly handOverPauseMs?: number;
   /** Whether nodes gossip. If not, they know each other only from lists. */
   readonly gossips: boolean;
   /** Whether gossip is sealed, members prove who they are, and leaders require authentication. */

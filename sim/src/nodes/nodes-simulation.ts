@@ -6,16 +6,13 @@
  */
 import { setImmediate } from "node:timers/promises";
 import { readIntention } from "@caucus/node/testing";
-import type { HardState, MemberKey } from "@caucus/raft";
 import type { StoredIdentity } from "@caucus/storage";
-import { Counters } from "../kernel/counters.ts";
 import { Dice } from "../kernel/dice.ts";
-import { Network, transitMsMax } from "../kernel/network.ts";
-import { Scheduler } from "../kernel/scheduler.ts";
+import type { Scheduler } from "../kernel/scheduler.ts";
 import type { SimulationRequest, SimulationResult } from "../kernel/simulation-kind.ts";
 import { setThresholds, thresholdsOf } from "../kernel/thresholds.ts";
-import { Trace } from "../kernel/trace.ts";
-import { NodesSuite, type NodesTruth } from "./checkers/nodes-suite.ts";
+import type { NodesSuite } from "./checkers/nodes-suite.ts";
+import { createWorld } from "./create-world.ts";
 import { eventCounter } from "./event-counter.ts";
 import { facedCluster } from "./faced-cluster.ts";
 import { Fork } from "./fork.ts";
@@ -23,16 +20,13 @@ import { FoundingGuard } from "./founding-guard.ts";
 import { LeaseHolders } from "./lease-holders.ts";
 import { tryLease, tryTransfers } from "./lease-trial.ts";
 import { tryForeignKey, tryRewrites } from "./leased-key-trials.ts";
-import { NodeMachine, type NodesCluster } from "./node-machine.ts";
-import type { NodeProcess } from "./node-process.ts";
+import type { NodesCluster } from "./node-machine.ts";
 import { NodesClients } from "./nodes-client.ts";
-import { NODES_FLOORS } from "./nodes-floors.ts";
 import { NodesNemesis } from "./nodes-nemesis.ts";
 import { NodesOperator } from "./nodes-operator.ts";
-import { drawNodesOptions, type NodesSwarmOptions } from "./nodes-options.ts";
+import { drawNodesOptions } from "./nodes-options.ts";
 import { unrest } from "./nodes-rest.ts";
 import { SessionHolders } from "./session-holders.ts";
-import type { SimulatedDirectory } from "./simulated-directory.ts";
 import { TimeProbe } from "./time-probe.ts";
 import { TokenHolders } from "./token-holders.ts";
 import { WatchedClusters } from "./watched-clusters.ts";
@@ -55,9 +49,7 @@ export function simulateNodes(request: SimulationRequest): Promise<SimulationRes
 }
 
 class NodesSimulation {
-  readonly #scheduler = new Scheduler();
-  readonly #counters = new Counters(NODES_FLOORS);
-  readonly #trace: Trace;
+  readonly #scheduler: Scheduler;
   readonly #suite: NodesSuite;
   readonly #world: NodesCluster;
   readonly #nemesis: NodesNemesis;
@@ -68,41 +60,13 @@ class NodesSimulation {
   readonly #watchedClusters: WatchedClusters;
   readonly #tokenHolders: TokenHolders;
   readonly #fork: Fork;
-  readonly #touched = new Set<NodeProcess>();
 
   constructor(request: SimulationRequest) {
     const { seed } = request;
-    const options = drawNodesOptions(seed);
-    const scheduler = this.#scheduler;
-    const counters = this.#counters;
-    this.#trace = new Trace(() => scheduler.nowMs, request.print);
-    this.#trace.print("start", 0, JSON.stringify(options));
-    const directories = new Map<MemberKey, SimulatedDirectory>();
-    this.#suite = createSuite(options, directories);
-    const machines: NodeMachine[] = [];
-    const network = (name: string, networkOptions: NodesSwarmOptions["network"]): Network =>
-      new Network(options.plans.length, networkOptions, {
-        scheduler,
-        counters,
-        dice: new Dice(seed, name),
-      });
-    this.#world = {
-      options,
-      scheduler,
-      counters,
-      trace: this.#trace,
-      suite: this.#suite,
-      network: network("network", options.network),
-      gossipNetwork: network("gossip network", options.gossipNetwork),
-      dice: new Dice(seed, "world"),
-      machines,
-      directories,
-      ended: new Map(),
-      touched: this.#touched,
-      machineAt: (address) => machines.find((machine) => machine.address === address),
-      machineOf: (key) => machines.find((machine) => machine.key === key),
-    };
-    for (const plan of options.plans) machines.push(new NodeMachine(this.#world, plan));
+    this.#world = createWorld(drawNodesOptions(seed), request.print);
+    const { counters, scheduler, suite } = this.#world;
+    this.#scheduler = scheduler;
+    this.#suite = suite;
     const guard = new FoundingGuard(this.#world);
     this.#suite.observe(guard.observer);
     this.#suite.observe(eventCounter(counters));
@@ -172,8 +136,8 @@ class NodesSimulation {
       steps: this.#scheduler.steps,
       restMs: this.#scheduler.nowMs - healedMs,
       restMsMax: NODES_LIVENESS_MS_MAX,
-      traceHash: this.#trace.hash,
-      counts: this.#counters.counts,
+      traceHash: this.#world.trace.hash,
+      counts: this.#world.counters.counts,
     };
   }
 
@@ -181,8 +145,8 @@ class NodesSimulation {
   async #step(): Promise<void> {
     this.#scheduler.step();
     await setImmediate();
-    for (const process of this.#touched) process.settle();
-    this.#touched.clear();
+    for (const process of this.#world.touched) process.settle();
+    this.#world.touched.clear();
     this.#sessionHolders.look();
   }
 
@@ -256,30 +220,11 @@ class NodesSimulation {
     for (const { process } of this.#world.machines) {
       if (process?.status.role !== "leader") continue;
       const { comparedRevision } = process.member.metrics.counts();
-      if (comparedRevision > 0) this.#counters.add("data compared");
+      if (comparedRevision > 0) this.#world.counters.add("data compared");
       const lost = this.#clients.missingOn(process);
       if (lost.length > 0) {
         this.#suite.report("No Lost Write", `acknowledged ${lost} is not on node ${process.label}`);
       }
     }
   }
-}
-
-function createSuite(
-  options: NodesSwarmOptions,
-  directories: ReadonlyMap<MemberKey, SimulatedDirectory>,
-): NodesSuite {
-  const truth: NodesTruth = {
-    heldDurably: (key, index, term) => directories.get(key)?.disk.heldDurably(index, term) === true,
-    durableHardState: (key): HardState =>
-      directories.get(key)?.disk.durable.log.hardState ?? { term: 0, vote: undefined },
-    identityOf: (key) => directories.get(key)?.identity,
-  };
-  return new NodesSuite(truth, {
-    isExclusive: !["alone", "forked", "rivals"].includes(options.founding),
-    reachableMs: 2 * options.raft.electionTimeoutMs,
-    replaceDeadAfterMs: options.deadVoterAfterMs,
-    settleMs: options.settleMs,
-    transitMsMax: transitMsMax(options.network),
-  });
 }

@@ -1,3 +1,6 @@
+import { AUTOPILOT_MUTANTS } from "../autopilot/autopilot-mutants.ts";
+import { AUTOPILOT_FLOORS } from "../autopilot/autopilot-scene.ts";
+import { simulateAutopilot } from "../autopilot/autopilot-simulation.ts";
 import { GOSSIP_FLOORS } from "../gossip/gossip-floors.ts";
 import { GOSSIP_MUTANTS } from "../gossip/gossip-mutants.ts";
 import { simulateGossip } from "../gossip/gossip-simulation.ts";
@@ -40,4 +43,11 @@ export const REGISTRY: SimulationKind = {
   simulate: simulateRegistry,
 };
 
-export const KINDS: readonly SimulationKind[] = [RAFT, GOSSIP, NODES, REGISTRY];
+export const AUTOPILOT: SimulationKind = {
+  name: "autopilot",
+  floors: AUTOPILOT_FLOORS,
+  mutants: AUTOPILOT_MUTANTS,
+  simulate: simulateAutopilot,
+};
+
+export const KINDS: readonly SimulationKind[] = [RAFT, GOSSIP, NODES, REGISTRY, AUTOPILOT];

@@ -43,10 +43,11 @@ export async function runSeeds(
     `\n${kind.name}: ${seeds} seeds, ${steps.toLocaleString("en")} steps in ${seconds.toFixed(1)} s: ` +
       `${rate} steps/s with ${range.jobs} processes.`,
   );
-  console.log(
-    `Longest time from healing to rest: ${((longestRest?.restMs ?? 0) / 1000).toFixed(1)} s ` +
-      `(virtual, seed ${longestRest?.seed}); the limit is ${(longestRest?.restMsMax ?? 0) / 1000} s.`,
-  );
+  if (longestRest !== undefined)
+    console.log(
+      `Longest time from healing to rest: ${(longestRest.restMs / 1000).toFixed(1)} s ` +
+        `(virtual, seed ${longestRest.seed}); the limit is ${longestRest.restMsMax / 1000} s.`,
+    );
   if (problem !== undefined) console.log(`FAILED: ${problem}`);
   for (const name of low) console.log(`FAILED: too few of "${name}"`);
   console.log(failures.length === 0 ? "No violation." : `FAILED: ${failures.length} seeds.`);

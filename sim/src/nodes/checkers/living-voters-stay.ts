@@ -10,6 +10,8 @@ export interface SilenceLimits {
    * A voter that has been silent for less than this is not replaced by a node with another label.
    */
   readonly replaceDeadAfterMs: number;
+  /** With zones, a live voter may become a learner (N271). */
+  readonly hasZones?: boolean;
 }
 
 /**
@@ -24,6 +26,7 @@ export function livingVotersStay(report: Report, limits: SilenceLimits): NodesCh
       if (reason === undefined || isStale(proposal)) return;
       const { votersAdded, votersDropped } = differenceOf(configuration, change);
       for (const key of votersDropped) {
+        if (limits.hasZones && change.learners.includes(key)) continue;
         const name = memberOf(configuration, key)?.label;
         const isReplacement = votersAdded.some((other) => labelIn(change, other) === name);
         const neededMs = isReplacement ? limits.reachableMs : limits.replaceDeadAfterMs;
