@@ -13,6 +13,7 @@ import { benchElections } from "./elections-bench.ts";
 import { benchEngines } from "./engines-bench.ts";
 import { benchHeavy } from "./everyday/heavy-bench.ts";
 import { benchKubernetes } from "./everyday/kubernetes-bench.ts";
+import { benchLimping } from "./everyday/limping-bench.ts";
 import { benchLists } from "./everyday/lists-bench.ts";
 import { benchRest } from "./everyday/rest-bench.ts";
 import { benchFailover, printFailovers } from "./failover-bench.ts";
@@ -68,6 +69,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   heavy: benchHeavy,
   kubernetes: benchKubernetes,
   large: benchLarge,
+  limping: benchLimping,
   lists: benchLists,
   medians: printMedians,
   old: benchOld,

@@ -9,4 +9,5 @@ export {
   temporaryFolder,
   textOf,
 } from "./programs.ts";
+export { starve } from "./starve.ts";
 export { routesTo } from "./traffic.ts";
