@@ -87,7 +87,8 @@ function withRecorder(
       requests.push(
         `${method} ${url.replaceAll(/(timeout_ms=|session=|sessions\/)\d+/g, "$1N")} ${sent}`,
       );
-      const isPassed = method === "GET" ? !/watch|backup/.test(url) : /lock=|\/sessions/.test(url);
+      const isPassed =
+        method === "GET" ? !/watch|backup|top|throttles/.test(url) : /lock=|\/sessions/.test(url);
       const headers = sent === "" ? {} : { "content-type": `${request.headers["content-type"]}` };
       const answer = isPassed
         ? await fetch(endpoint + url, { method, headers, body: sent || null })
@@ -176,7 +177,7 @@ test("every flag of a command changes what it sends or says, or is refused", () 
       const own = Object.entries(command.schema).filter(([field]) => !(field in CLIENT_SCHEMA));
       const outcome = async (more: string): Promise<string> => {
         const { code, err, out, requests } = await run(`${line} ${more}`);
-        return JSON.stringify([code, err, /^(session|top)/.test(line) || out, requests]);
+        return JSON.stringify([code, err, line.startsWith("session") || out, requests]);
       };
       const plain = await outcome("");
       if (own.length > 0) assert.equal(await outcome(""), plain, `${line} varies by itself`);
