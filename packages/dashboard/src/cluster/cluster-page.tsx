@@ -118,16 +118,24 @@ function Summary({
 
 /** Each member remembers what it has seen since its start. The first to have seen something dates it. */
 function Events({ members }: { readonly members: readonly Member[] }): VNode {
-  const all = members.flatMap(({ report }) => report?.events ?? []).sort((a, b) => b.atMs - a.atMs);
-  const events = [...new Map(all.map((event) => [event.text, event])).values()].sort(
+  const all = members
+    .flatMap(({ report }) =>
+      (report?.events ?? []).map((event, _at, seen) => {
+        // The same text can recur. Members have started at different times, so recurrences are counted from the newest.
+        const later = seen.filter(({ atMs, text }) => text === event.text && atMs > event.atMs);
+        return { ...event, id: `${later.length} ${event.text}` };
+      }),
+    )
+    .sort((a, b) => b.atMs - a.atMs);
+  const events = [...new Map(all.map((event) => [event.id, event])).values()].sort(
     (a, b) => b.atMs - a.atMs,
   );
   return (
     <Panel title="Elections and changes of members">
       {events.length === 0 && <Hint>None since the members started.</Hint>}
       <ol class="events">
-        {events.slice(0, EVENTS_SHOWN).map(({ atMs, text }) => (
-          <li key={text}>
+        {events.slice(0, EVENTS_SHOWN).map(({ atMs, id, text }) => (
+          <li key={id}>
             <time>{moment(atMs)}</time> <span>{visible(sentence(text))}</span>
           </li>
         ))}
