@@ -134,7 +134,7 @@ const DEMOTE: CliCommand = defineChange<VoterFlags>({
   name: "cluster demote",
   summary: "makes a voter a learner",
   about: [
-    "Takes the vote from a member, which can be the leader. It goes on receiving all data. Autopilot may give the vote to a spare, but not back to this node until it is readmitted.",
+    "Takes the vote from a member, which can be the leader. It goes on receiving all data. Autopilot may give the vote to a spare, but not back to this node until it is readmitted. Afterwards, caucus cluster explain says which failures the cluster survives.",
   ],
   positionals: [ID],
   schema: VOTER_SCHEMA,

@@ -244,6 +244,9 @@ export class Autopilot {
     if (this.#parts.raft.configuration().removed.includes(key)) {
       return "its key was removed from the cluster and can't return";
     }
-    return this.#history.lastAnswer(key) ?? "it has not asked this leader to join yet";
+    return (
+      this.#history.lastAnswer(key) ??
+      "it has not asked this leader to join yet; its /readyz says why"
+    );
   }
 }

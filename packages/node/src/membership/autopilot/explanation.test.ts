@@ -122,6 +122,8 @@ describe("what is said of a departure", () => {
       departure({}, [], spare),
       /after 300000 ms of silence, a learner would replace it: 4$/,
     );
+    const demoted = { policy: { automatic: true, paused: [4] } };
+    assert.match(departure(demoted, [], spare), /there is no spare learner$/);
     const paused = { policy: { automatic: true, paused: [2] } };
     assert.match(
       departure(paused, [], spare),

@@ -101,10 +101,12 @@ function hangingDisk(whose: string, waitedMs: number): string {
 }
 
 /** A node that does not lead can't say more than this about learners. */
-function learnerLines({ raft: { configuration } }: ExplanationView): readonly string[] {
+function learnerLines({ isStandby, raft: { configuration } }: ExplanationView): readonly string[] {
   const learners = configuration.learners.flatMap((key) => memberOf(configuration, key) ?? []);
-  return learners.map(
-    ({ label }) => `node ${label} is a learner: without a leader, no learner can become a voter`,
+  return learners.map(({ key, label }) =>
+    isStandby?.(key)
+      ? `node ${label} is a standby: if the voters are lost for good, caucus recover makes a new cluster of its data`
+      : `node ${label} is a learner: without a leader, no learner can become a voter`,
   );
 }
 
@@ -144,7 +146,10 @@ function departureLines(view: ExplanationView): readonly string[] {
     return ["this node is not a member, so the cluster would not be affected"];
   const name = `node ${member.label}`;
   if (!isVoter(configuration, about)) {
-    return [`${name} is a learner, so the others would continue to read and write`];
+    const isLed = leader !== undefined && !view.isLeaderSilent;
+    return [
+      `${name} is a learner, so ${isLed ? "the others would continue to read and write" : "no election depends on it"}`,
+    ];
   }
   const others = voters.filter((key) => key !== about);
   if (others.length === 0) {
@@ -189,7 +194,11 @@ function isLate({ peers }: RaftStatus, key: MemberKey): boolean {
 /** Explains which node would replace a voter that stays away, or why none would. */
 function successionLine(view: ExplanationView, { label }: Member): string {
   const { deadVoterAfterMs, policy, raft } = view;
-  const learners = raft.configuration.learners.filter((key) => !view.isStandby?.(key));
+  const learners = raft.configuration.learners.filter(
+    (key) =>
+      !view.isStandby?.(key) &&
+      !policy.paused.includes(memberOf(raft.configuration, key)?.label ?? 0),
+  );
   if (!policy.automatic)
     return "no node would replace it automatically, because automatic membership is off";
   if (policy.paused.includes(label)) {

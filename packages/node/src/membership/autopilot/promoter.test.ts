@@ -206,3 +206,12 @@ test("N240: near the limit of members, the learner that has been dead longest is
     [4],
   );
 });
+
+test("N272: a voter that has become a standby gives up its vote, unless the cluster needs it", () => {
+  const placements = new Map([[ONE.key, { zone: "", isStandby: true }]]);
+  const three = stateOf([ONE, TWO, THREE], [], { placements });
+  assertVoters(three, [TWO, THREE]);
+  assertVoters(stateOf([ONE, TWO, THREE], [FOUR], { placements }), [TWO, THREE, FOUR]);
+  assert.equal(decide(silenced(three, TWO, 5_000)), undefined);
+  assert.equal(decide(stateOf([ONE], [], { placements })), undefined);
+});

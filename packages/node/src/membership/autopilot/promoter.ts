@@ -234,7 +234,7 @@ function decideGrowth(state: AutopilotState, limits: AutopilotLimits): DecidedCh
   const labels = keys.map((key) => labelOf(state, key)).join(" and ");
   return {
     change: promote(configuration, configurationIndex, keys, []),
-    summary: `${missing === 1 ? "node" : "nodes"} ${labels} become voters, ${after.length} in all`,
+    summary: `${missing === 1 ? `node ${labels} becomes a voter` : `nodes ${labels} become voters`}, ${after.length} in all`,
     reason: `caught up, and ${after.length} voters tolerate the failure of ${(after.length - 1) / 2}`,
   };
 }
