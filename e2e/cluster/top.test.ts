@@ -88,6 +88,7 @@ test("H241, H242: among 50 quiet clients, the runbook finds the busy and the lar
   await assert.rejects(filler.top(), { code: "permission_denied" });
   await assert.rejects(operator.setThrottle(`token:${token}`, 1), /caller must be a name/);
 
+  assert.match(await caucus("throttle set token:fillre --rate 1"), /Is it spelled right/);
   await caucus(`throttle set consul:${AccessorID} --rate 1`);
   assert.match(await caucus("throttle list"), new RegExp(`consul:${AccessorID} +1\n`));
   await eventually("it is slowed", async () =>

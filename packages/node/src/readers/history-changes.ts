@@ -121,7 +121,7 @@ export const FIND_REVISION: ReadTask<number, DatedRevision> = {
     const cause = next
       ? `the earliest time is ${new Date(next.dateMs).toISOString()}, that of revision ${next.revision}`
       : undated;
-    const message = `${new Date(dateMs).toISOString()} is before the dated history: ${cause}. By their numbers, revisions ${oldest} to ${counters.revision} can be read`;
+    const message = `${new Date(dateMs).toISOString()} is before the dated history: ${cause}. By their numbers, revisions ${oldest} to ${counters.revision} can be read${oldest > 1 ? "; older ones are compacted, but a backup may have them" : ""}`;
     throw new CaucusError("compacted", message, { oldestRevision: oldest });
   },
 };

@@ -56,7 +56,7 @@ function topText({ callers, isFiltered, missing, prefixes, total }: TopView): st
   ]);
   const notes = missing.map(({ id, reason }) => `Node ${id} is not included: ${reason}.`);
   if (isFiltered) notes.push("Prefixes that you may not read are hidden.");
-  return [table, ...notes].join("\n");
+  return [table, "", "Rates are averages of the last 10 to 20 seconds.", ...notes].join("\n");
 }
 
 export const USAGE: CliCommand = defineCommand<RowFlags>({

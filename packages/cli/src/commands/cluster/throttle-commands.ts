@@ -1,4 +1,5 @@
 /** `caucus throttle set|list|delete`. */
+import { printable } from "@caucus/base";
 import type { ThrottleView } from "@caucus/client";
 import {
   type CliCommand,
@@ -39,8 +40,17 @@ const SET = defineChange<ClientFlags & { readonly rate: number }>({
     },
     ...CLIENT_SCHEMA,
   },
-  run: async (flags, context, [caller = ""]) =>
-    printThrottles(context, flags, await clientOf(flags).setThrottle(caller, flags.rate)),
+  async run(flags, context, [caller = ""]) {
+    const client = clientOf(flags);
+    printThrottles(context, flags, await client.setThrottle(caller, flags.rate));
+    // A name can't be refused: the users of certificates and JWTs are stored nowhere.
+    const top = await client.top({ limit: 100 }).catch(() => undefined);
+    if (top?.callers.every(({ name }) => name !== caller && name !== `address:${caller}`))
+      context.stderr.write(
+        `${printable(caller)} is not among the callers that caucus top shows. Is it spelled right?\n`,
+      );
+    return "ok";
+  },
 });
 
 const LIST = defineCommand<ClientFlags>({
