@@ -16,7 +16,7 @@ export interface ReplayedSource extends SourceOfRest {
 export function replayStore(
   source: ReplayedSource,
   target: StagingOptions,
-  { level, signal }: Pick<ImportOptions, "level" | "signal">,
+  { level, signal }: Pick<ImportOptions, "signal"> & { readonly level?: number | undefined },
 ): Promise<Imported> {
   return createStorage(target, async (storage) => {
     const copy = await StoreCopy.begin(storage);

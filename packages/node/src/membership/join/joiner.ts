@@ -16,8 +16,9 @@ export type JoinAnswer =
   /** No member decided, and at least one runs a version with which this node can't communicate. */
   | { readonly kind: "other-version"; readonly message: string };
 
-export interface JoinerParts
-  extends Pick<NodeContext, "calls" | "placement" | "self" | "stateLevel"> {
+export interface JoinerParts extends Pick<NodeContext, "calls" | "self" | "stateLevel"> {
+  /** @internal */
+  readonly placement?: NodeContext["placement"];
   /** The last index of this node's log; 0 if it is empty. */
   readonly lastIndex: () => number;
 }
