@@ -67,9 +67,9 @@ export interface MemberView {
   /** Time since Raft last heard from it, in ms. Known only to the leader. */
   readonly lastContactMs: number | undefined;
   /** Its --zone. */
-  readonly zone?: string | undefined;
+  readonly zone: string | undefined;
   /** True if it never votes; otherwise absent. */
-  readonly isStandby?: boolean | undefined;
+  readonly isStandby: boolean | undefined;
 }
 export const readMemberView: Read<MemberView> = objectOf({
   id: ["id", number],
@@ -170,7 +170,7 @@ export interface ClusterAnswer {
   /** Revision of the whole store; increases by one with each write. */
   readonly revision: number;
   /** The policy: whether a leader that limps hands over. */
-  readonly handOver?: boolean | undefined;
+  readonly handOver: boolean | undefined;
 }
 export const readClusterAnswer: Read<ClusterAnswer> = objectOf({
   clusterId: ["cluster_id", optional(text)],
