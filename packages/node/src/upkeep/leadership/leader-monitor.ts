@@ -22,7 +22,7 @@ const DISK_WAIT_MS_MAX = 100;
 const USES_MAX = 7;
 
 export interface LeaderMonitorParts extends MemberContext {
-  readonly runtime?: Pick<Runtime, "processorUse" | "rng">;
+  readonly runtime?: Runtime;
   readonly config?: { readonly handOverPauseMs?: number | undefined };
   readonly clocks: { readonly errorMs: number };
 }

@@ -12,8 +12,11 @@ const HAND_OVER_EVERY_MS = 60_000;
 
 export type ClockMonitorParts = Pick<
   MemberContext,
-  "clock" | "identify" | "logger" | "measuredRoundTrip" | "raft" | "self" | "signal" | "sleep"
->;
+  "clock" | "identify" | "logger" | "raft" | "self" | "signal" | "sleep"
+> & {
+  /** @internal */
+  readonly measuredRoundTrip?: MemberContext["measuredRoundTrip"];
+};
 
 /** Compares the wall clocks of the voters. */
 export class ClockMonitor {
