@@ -156,10 +156,11 @@ export function sent<Schema extends DescMessage>(
  * only for a request that opens a watch, on `watchedKey`.
  */
 export async function pace(
-  { admission, config }: Server,
+  server: Server,
   { caller, exchange, ticket }: CallContext,
   watchedKey?: Uint8Array,
 ): Promise<void> {
+  const { admission, config } = server;
   ticket.key = watchedKey;
   admission.traffic.count(ticket, 0, false);
   while (exchange.isOpen) {
