@@ -26,6 +26,8 @@ export const BACKUP_FILE = {
 
 /** About twice the longest deletion in docs/performance.md. */
 const APPLYING_WAIT_MS = 300_000;
+/** Once the wait has begun, it outlasts so long a time without a leader. */
+const ELECTION_WAIT_MS = 30_000;
 
 /** A node that is ready has a leader. If its backup does not begin, it is still applying earlier writes. */
 async function* onceApplied(
@@ -36,16 +38,19 @@ async function* onceApplied(
 ): AsyncGenerator<Uint8Array> {
   const waitMs = flags.timeoutMs === CLIENT_SCHEMA.timeoutMs.default ? APPLYING_WAIT_MS : 0;
   const endMs = performance.now() + waitMs;
+  let readyAtMs = Number.NEGATIVE_INFINITY;
   for (let attempt = 1; ; attempt++) {
     try {
       return yield* client.backup(options);
     } catch (thrown) {
-      // A timeout always comes before the first byte.
-      if (CaucusError.from(thrown).code !== "timeout" || performance.now() >= endMs) throw thrown;
+      const { code } = CaucusError.from(thrown);
+      // These two errors always come before the first byte.
+      if ((code !== "timeout" && code !== "no_leader") || performance.now() >= endMs) throw thrown;
       const nodes = flags.endpoint.map((endpoint) =>
         client.health(endpoint).catch(() => undefined),
       );
-      if (!(await Promise.all(nodes)).some((node) => node?.ready)) throw thrown;
+      if ((await Promise.all(nodes)).some((node) => node?.ready)) readyAtMs = performance.now();
+      if (performance.now() - readyAtMs > ELECTION_WAIT_MS) throw thrown;
       if (attempt === 1) onWait();
     }
   }
