@@ -32,7 +32,7 @@ function futureOf(schema: Schema): unknown {
   if (items !== undefined) return [futureOf(items)];
   if (typeof others === "object") return { a: futureOf(others) };
   if (properties === undefined)
-    return { string: "7", integer: 60_000, boolean: false }[[type].flat()[0] ?? ""];
+    return { string: "7", integer: 60_000, number: 0.5, boolean: false }[[type].flat()[0] ?? ""];
   const fields = Object.entries(properties).map(([name, field]) => [name, futureOf(field)]);
   return { ...Object.fromEntries(fields), [NEW]: { deep: [1] } };
 }
@@ -134,7 +134,7 @@ const HONOURED: Readonly<Record<string, RegExp>> = {
   revision: /^(get|readLocal|list|lease|setRetention\.change)$/,
   previous: /^(watch|transaction\.\w+)$/,
   consistency: /^(list|backup|discover|services\.(list|show|nodes|instancesOn|history))$/,
-  limit: /^(list|listLocks|leases\.(show|list)|services\.history)$/,
+  limit: /^(list|listLocks|top|usage|leases\.(show|list)|services\.history)$/,
   waitMs: /^(lock|elect)$/,
   force: /^(promote|demote|removeMember)$/,
   from: /^(watch|changes)$/,

@@ -2,13 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
-import {
-  haveVoters,
-  type NodeProcess,
-  readConsistent,
-  withCluster,
-  write,
-} from "@caucus/cli/testing";
+import { type NodeProcess, readConsistent, withCluster, write } from "@caucus/cli/testing";
 
 async function caucus({ apiAddress }: NodeProcess, line: string) {
   const { err, out } = await runCommand([...line.split(" "), "--endpoint", apiAddress]);
@@ -40,7 +34,8 @@ test("N270: two more members in one of three zones stay spares, and the cluster 
         /survives the loss of any one zone.*node 5 .* fewer losses of a zone/s,
       );
       await says(kept, "cluster demote 1", /node 1 is a learner|not 1/);
-      await haveVoters([kept], [2, 3, 4]);
+      // Either spare may get the vote.
+      await says(kept, "status", /learner in a.*voter in b.*voter in c.*voter in a/s);
       await Promise.all([1, 4, 5].map((label) => cluster.node(label).kill()));
       await eventually("a write", () => write(kept, "a", "1"));
       await says(kept, "doctor", /zone b must not fail: only 1 of the 3 voters would answer/);

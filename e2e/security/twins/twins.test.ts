@@ -9,7 +9,7 @@ const { ROUNDS = "6", SEED = "1" } = process.env;
 /** Revisions, times, ids and ports differ between any two clusters. */
 const OF_CLUSTER = [
   /"[\w-]*(revision|index|_ms|term|contact|date|etag|cluster|_id|length|rights_version|port)":("(\\.|[^"])*"|\d+)/gi,
-  /"(session|token)":\d+|^id: .*/gm,
+  /"(session|token|until)":\d+|^id: .*/gm,
   /[\da-f-]{13,}|modify index \d+|127\.0\.0\.1:\d+/g,
   // The size of the whole store is no secret (docs/operating/access.md).
   /"(history_\w+|dbSize\w*)":"?\d+/g,

@@ -65,14 +65,15 @@ describe("caucus cluster and members", { concurrency: false }, () => {
     });
     assert.deepEqual(await said("policy"), [
       0,
-      "automatic membership: on\nleft alone: 3\nlast decisions of the leader:\n" +
+      "automatic membership: on\nleft alone: 3\nhand-over of a slow leader: on\nlast decisions of the leader:\n" +
         "  1970-01-01T00:00:00.000Z  node 2 becomes a learner: gossip\n",
     ]);
     service.reset();
     const off = JSON.parse((await cluster("policy", "--automatic", "off", "--json")).out);
-    assert.deepEqual(off, { policy: { automatic: false, paused: [] }, decisions: [] });
+    const policy = { automatic: false, paused: [] };
+    assert.deepEqual(off, { policy, hand_over: true, decisions: [] });
     const on = await said("policy", "--automatic", "on", "--readmit", "3");
-    assert.match(on[1], /^automatic membership: on\nleft alone: no nodes\n.*\n {2}none\n$/);
+    assert.match(on[1], /^automatic membership: on\nleft alone: no nodes\n.*\n.*\n {2}none\n$/);
     assert.equal((await cluster("policy", "--readmit", "x")).code, EXIT_CODES.usage.code);
   });
 
