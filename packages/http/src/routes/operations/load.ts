@@ -18,7 +18,7 @@ import {
   mergeRows,
   sumOfRows,
 } from "@caucus/server/internal";
-import { quote, rangeOf } from "@caucus/server/internal/http";
+import { invalid, quote, rangeOf } from "@caucus/server/internal/http";
 import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
@@ -122,10 +122,6 @@ function usageBody({
   ...row
 }: UsageRow): FromSchema<(typeof usageSchema.response)[200]>["total"] {
   return { ...row, history_bytes: historyBytes };
-}
-
-function invalid(message: string): CaucusError {
-  return new CaucusError("invalid_argument", message);
 }
 
 function noMember(): never {
