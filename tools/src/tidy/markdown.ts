@@ -57,7 +57,12 @@ function linksOf(line: string): string[] {
   return [...prose.matchAll(/\]\(([^)\s]+)\)/g)].map((match) => match[1] as string);
 }
 
-function brokenLink(repository: Repository, path: string, target: string): string | undefined {
+/** Says what is wrong with a link of the file at `path`. Links to other sites are not checked. */
+export function brokenLink(
+  repository: Repository,
+  path: string,
+  target: string,
+): string | undefined {
   if (/^[a-z][a-z+.-]*:/.test(target)) return undefined;
   const [file = "", anchor] = target.split("#");
   const linked = file === "" ? path : resolveRelative(path, decodeURIComponent(file));

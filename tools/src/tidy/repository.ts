@@ -34,7 +34,8 @@ export interface Manifest {
   readonly workspaces?: readonly string[];
 }
 
-const READ = /\.(tsx?|mjs|js|md|json|sh|txt|proto|toml|yaml|yml)$|(^|\/)(NOTICE|LICENSE|run)$/;
+const READ =
+  /\.(tsx?|mjs|js|md|json|sh|txt|proto|toml|yaml|yml|service|cfg|conf)$|(^|\/)(Dockerfile|NOTICE|LICENSE|run)$/;
 
 /** Files by path (relative, `/`-separated). Built output has a path but no text. */
 export class Repository {

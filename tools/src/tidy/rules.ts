@@ -3,6 +3,7 @@ import { dependencyArrows } from "./arrows.ts";
 import { bannedWords } from "./banned-words.ts";
 import { deadFiles } from "./dead-files.ts";
 import { descriptions } from "./descriptions.ts";
+import { docPaths } from "./doc-paths.ts";
 import { fileNames } from "./file-names.ts";
 import { importCycles } from "./import-cycles.ts";
 import { invariants } from "./invariants.ts";
@@ -19,6 +20,7 @@ export const RULES: readonly (readonly [name: string, rule: Rule])[] = [
   ["banned-words", bannedWords],
   ["dead-files", deadFiles],
   ["descriptions", descriptions],
+  ["doc-paths", docPaths],
   ["file-names", fileNames],
   ["import-cycles", importCycles],
   ["invariants", invariants],
