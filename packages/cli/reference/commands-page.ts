@@ -1,4 +1,5 @@
 import { CLIENT_SCHEMA } from "../src/commands/client/client-schema.ts";
+import { FENCE_SCHEMA } from "../src/commands/client/fence.ts";
 import { COMMANDS, loadAll } from "../src/commands.ts";
 import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { type CommandHelp, usageText } from "../src/framework/command/help-text.ts";
@@ -12,6 +13,7 @@ const HEAD = `# Commands
 
 \`caucus COMMAND --help\` explains a command, with the default and the range of each option. *Client* stands for the
 [options that reach a cluster](#client-options), and *node* for [those of a node](../operating/configuration.md).
+*Fencing* stands for the [options that write under a lock](#fencing-options).
 `;
 const OF_CLIENT: AnySchema = CLIENT_SCHEMA;
 
@@ -19,10 +21,6 @@ export async function commandsPage(): Promise<string> {
   const all = await loadAll(COMMANDS);
   const section = (title: string, commands: readonly CommandHelp[]): string =>
     `## ${title}\n\n${table(["command", "what it does", "options"], commands.flatMap(rowsOf))}`;
-  const ofClient = Object.entries(OF_CLIENT).map(([field, { doc }]) => [
-    codes([nameOf(OF_CLIENT, field)]),
-    doc,
-  ]);
   const exits = Object.values(EXIT_CODES).map(({ code, doc }) => [`${code}`, doc]);
   return [
     HEAD,
@@ -33,7 +31,8 @@ export async function commandsPage(): Promise<string> {
     ...all
       .filter(({ subcommands }) => subcommands.length > 0)
       .map((group) => section(`caucus ${group.name}`, [group])),
-    `## Client options\n\n${table(["option", "meaning"], ofClient)}`,
+    `## Client options\n\n${meaningsOf(OF_CLIENT)}`,
+    `## Fencing options\n\n${meaningsOf(FENCE_SCHEMA)}`,
     `## Exit codes\n\n${table(["code", "meaning"], exits)}`,
   ].join("\n");
 }
@@ -42,13 +41,27 @@ function rowsOf(command: CommandHelp): string[][] {
   const { schema, subcommands, summary } = command;
   if (subcommands.length > 0) return subcommands.flatMap(rowsOf);
   const isClient = Object.keys(OF_CLIENT).every((field) => field === "json" || field in schema);
-  const own = Object.keys(schema).filter((field) => !isClient || !(field in OF_CLIENT));
-  const options = [codes(own.map((field) => nameOf(schema, field))), isClient ? "*client*" : ""];
+  const isFenced = Object.keys(FENCE_SCHEMA).every((field) => field in schema);
+  const own = Object.keys(schema).filter(
+    (field) => !(isClient && field in OF_CLIENT) && !(isFenced && field in FENCE_SCHEMA),
+  );
+  const options = [
+    ...own.map((field) => namesOf(schema, field)),
+    isFenced ? "*fencing*" : "",
+    isClient ? "*client*" : "",
+  ];
   const shown = "exitWithParent" in schema ? "*node*" : options.filter(Boolean).join(", ");
   return [[codes([usageText(command).replace(" [OPTIONS]", "")]), summary, shown]];
 }
 
-function nameOf(schema: AnySchema, field: string): string {
-  const name = optionName(field);
-  return schema[field]?.settableBy === "environment" ? variableName(name) : `--${name}`;
+function meaningsOf(schema: AnySchema): string {
+  const rows = Object.entries(schema).map(([field, { doc }]) => [namesOf(schema, field), doc]);
+  return table(["option", "meaning"], rows);
+}
+
+function namesOf(schema: AnySchema, field: string): string {
+  const spec = schema[field];
+  return [optionName(field), ...(spec?.aliases ?? [])]
+    .map((name) => codes([spec?.settableBy === "environment" ? variableName(name) : `--${name}`]))
+    .join(" or ");
 }

@@ -126,7 +126,7 @@ test("/metrics?format= decides, whatever the client accepts", async () => {
   assert.equal((await api.get("/metrics?format=xml")).status, 400);
 });
 
-test("H22: docs/operating/metrics.md lists every metric with its type, and no other", async () => {
+test("H22: docs/operating/metrics.md lists every metric of Caucus with its type, and no other", async () => {
   const document = await readFile(DOCUMENT, "utf8");
   // The rows of etcd, DNS and the registry are checked by their own tests.
   const rows = [
@@ -140,13 +140,17 @@ test("H22: docs/operating/metrics.md lists every metric with its type, and no ot
     ["n1"],
     async (api) => {
       const served = await published(api as Api);
-      const missing = [...served].filter((name) => !documented.has(name));
+      const missing = [...served].filter(
+        (name) => !documented.has(name) && !/^(process|nodejs)_/.test(name),
+      );
       assert.deepEqual(missing, [], "published, but not documented");
-      // Which process metrics exist depends on the operating system.
-      const isSure = (name: string): boolean =>
-        process.platform === "linux" || name.startsWith("caucus_");
-      const untrue = [...documented].filter((name) => !served.has(name) && isSure(name));
+      const untrue = [...documented].filter((name) => !served.has(name));
       assert.deepEqual(untrue, [], "documented, but not published");
+      // The page names only some metrics of prom-client, and other systems lack some of those.
+      if (process.platform !== "linux") return;
+      const names = new Set([...served].map((metric) => metric.split(" ")[0]));
+      for (const [name] of document.matchAll(/\b(?:process|nodejs)_\w+/g))
+        assert.ok(names.has(name), name);
     },
     {
       agents: false,
