@@ -21,7 +21,8 @@ const problem = {
     reason: {
       type: "string",
       enum: Object.keys(ERROR_REASONS) as (keyof typeof ERROR_REASONS)[],
-      description: "Present only if the code has several causes; see the top of this document.",
+      description:
+        "Present only if the code has several causes; the schema ErrorReason explains each.",
     },
     outcome: outcomeSchema,
     leader: { type: "integer", description: "Id of the leader, if known." },

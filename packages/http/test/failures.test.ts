@@ -37,9 +37,9 @@ test("H1: a refusal tells its reason, and the document of the API explains each"
   api.service.failWith("conflict", "entry 7 is not committed", { reason, outcome: "not_applied" });
   const reply = await api.post("/api/write", { key: "a", value: "b" });
   assert.deepEqual([reply.status, reply.json()["reason"]], [409, reason]);
-  const { info } = (await api.get("/spec")).json() as { info: { description: string } };
+  const { components } = Object((await api.get("/spec")).json());
   for (const [name, meaning] of Object.entries(ERROR_REASONS)) {
-    assert.ok(info.description.includes(`\`${name}\`: ${meaning}`), name);
+    assert.ok(components.schemas.ErrorReason.description.includes(`\`${name}\`: ${meaning}`), name);
   }
 });
 

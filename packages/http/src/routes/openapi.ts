@@ -46,10 +46,18 @@ export async function registerOpenApi(
         description:
           "A distributed key-value store. [The dashboard](/ui/) shows this cluster.\n\nErrors are application/problem+json; for a failed write, " +
           "`outcome` says whether it may have taken effect. Every response names the cluster of its node " +
-          `in the header ${CLUSTER_HEADER}. If a request names a cluster there, all others refuse it.` +
-          `\n\nIf a \`code\` has several causes, \`reason\` tells them apart:\n\n${describeReasons()}`,
+          `in the header ${CLUSTER_HEADER}. If a request names a cluster there, all others refuse it.`,
       },
-      components: { securitySchemes: SECURITY_SCHEMES },
+      components: {
+        securitySchemes: SECURITY_SCHEMES,
+        schemas: {
+          ErrorReason: {
+            type: "string",
+            enum: Object.keys(ERROR_REASONS),
+            description: describeReasons(),
+          },
+        },
+      },
       tags: [
         { name: "keys", description: "Reading and writing keys" },
         { name: "leases", description: "Keys that are deleted when their owner is gone" },
