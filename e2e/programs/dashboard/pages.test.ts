@@ -76,6 +76,7 @@ async function browsesKeys() {
   for (const [key, value] of Object.entries(values)) await client.write(key, value);
   await client.write("app/bytes", Uint8Array.of(0, 255));
   await using ui = await open("keys");
+  await ui.shows(/Keys from \/set_kv are not listed here/, ".blank");
   await ui.click("link", "app/");
   await ui.shows(/^<img src=x onerror=alert\(1\)>\nbytes\nconfig\ndeep\/$/, ".long-list");
   await ui.click("link", HOSTILE);
@@ -211,6 +212,24 @@ async function showsServices() {
   await ui.shows(/Maintenance\s+new disk/);
   assert.deepEqual(await local.discover("web"), []);
   await ui.isAccessible();
+}
+
+async function hidesDefaultService() {
+  await eventually(
+    "the agent announces it",
+    async () => (await client.discover("api_gateway")).length > 0,
+  );
+  await using ui = await open("services");
+  await ui.shows(/\d services?.*node edge/s);
+  assert.doesNotMatch(await ui.page.locator("main").innerText(), /api_gateway|caucus-announced/);
+  await ask(agent, `/update_service?service_type=api_gateway&host=${agent.apiAddress}`);
+  await ui.shows(/api_gateway\s+\d passing.*api_gateway \(announced by gossip\) on edge/s);
+}
+
+async function opensSwagger() {
+  await using ui = await visit(browser, `http://${agent.apiAddress}/docs/`);
+  const route = await ui.page.locator(".opblock").first().boundingBox();
+  assert.ok(route !== null && route.y + route.height < 800, `the first route is at ${route?.y}`);
 }
 
 async function searchesServices() {
@@ -517,6 +536,11 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
 
   it("is small, strict, and all that a foreign page may link to", servesFiles);
   it("shows the cluster as the API tells it, also at an agent", showsCluster);
+  it(
+    "lists the service that nodes announce by default only once it is chosen",
+    hidesDefaultService,
+  );
+  it("has Swagger UI beside it, whose first screen shows a route", opensSwagger);
   it("shows the busiest and the largest prefixes, whatever their names hold", showsLoad);
   it("shows keys as a tree and as text, live, and goes back", browsesKeys);
   it("creates, edits, restores and deletes only what its user has seen", editsKeys);

@@ -55,7 +55,13 @@ export function KeysPage({ query }: Route): VNode {
           />
         </Panel>
       ) : (
-        <div class="panel blank">Choose a key to see its value and its history.</div>
+        <div class="panel blank">
+          <p>Choose a key to see its value and its history.</p>
+          <p>
+            Keys from <code>/set_kv</code> are not listed here: they spread by gossip, apart from
+            the store. A script reads them with <code>GET /</code>.
+          </p>
+        </div>
       )}
     </div>
   );

@@ -7,6 +7,7 @@ import { useSession } from "../parts/session.ts";
 import { every, type Live, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { moment } from "../parts/words.ts";
+import { ANNOUNCED_ID } from "./announced.ts";
 
 const EVERY_MS = 5_000;
 const EVENTS_MAX = 50;
@@ -72,7 +73,12 @@ export function ServiceHistory({ live, title }: ServiceHistoryProps): VNode {
                           instance: `${event.node}/${event.id}`,
                         })}
                       >
-                        {visible(event.id)} on {visible(event.node)}
+                        {visible(
+                          event.id === ANNOUNCED_ID
+                            ? `${event.service} (announced by gossip)`
+                            : event.id,
+                        )}{" "}
+                        on {visible(event.node)}
                       </a>
                     )}{" "}
                     {event.reason !== "" && (

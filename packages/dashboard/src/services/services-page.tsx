@@ -9,6 +9,7 @@ import { useSession } from "../parts/session.ts";
 import { every, type Live, pause, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, number } from "../parts/words.ts";
+import { ANNOUNCED_ID, DEFAULT_SERVICE, serviceLister } from "./announced.ts";
 import { InstanceView } from "./instance-view.tsx";
 import { hasText, matching, withAllTags } from "./search.ts";
 import { ServiceHistory, useHistory } from "./service-history.tsx";
@@ -18,17 +19,22 @@ const EVERY_MS = 2_000;
 /** Instances are read when the index of their service rises. Only being cut off does not show in that. */
 const INSTANCES_EVERY_MS = 30_000;
 
-export function ServicesPage({ query }: Route): VNode {
+function useServices(find: string): Live<readonly ServiceSummary[]> {
   const { client } = useSession();
-  const find = query.get("find") ?? "";
-  const live = useLive<readonly ServiceSummary[]>(
+  const list = useMemo(() => serviceLister(client), [client]);
+  return useLive<readonly ServiceSummary[]>(
     async (signal, before) => {
-      const listed = await client.services.list({ signal });
+      const listed = await list(signal);
       return find === "" ? listed : await withAllTags(client, listed, before, signal);
     },
     every(EVERY_MS),
     [find === ""],
   );
+}
+
+export function ServicesPage({ query }: Route): VNode {
+  const find = query.get("find") ?? "";
+  const live = useServices(find);
   const shown = (live.value ?? [])
     .filter(({ name, tags }) => hasText([name, ...tags], find))
     .sort((a, b) => Number(b.critical > 0) - Number(a.critical > 0));
@@ -83,7 +89,7 @@ export function ServicesPage({ query }: Route): VNode {
       </Panel>
       <div class="stack">
         {service === undefined ? (
-          <WholeHistory />
+          <WholeHistory services={live.value ?? []} />
         ) : (
           <Service
             key={service}
@@ -99,8 +105,13 @@ export function ServicesPage({ query }: Route): VNode {
   );
 }
 
-function WholeHistory(): VNode {
-  return <ServiceHistory title="What has happened" live={useHistory()} />;
+function WholeHistory({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
+  const live = useHistory();
+  const hasDefault = services.some(({ name }) => name === DEFAULT_SERVICE);
+  const value = live.value?.filter(
+    ({ id, service }) => hasDefault || id !== ANNOUNCED_ID || service !== DEFAULT_SERVICE,
+  );
+  return <ServiceHistory title="What has happened" live={value ? { ...live, value } : live} />;
 }
 
 interface ServiceProps {
