@@ -13,7 +13,7 @@ import { withPage } from "./browser-page.ts";
 const { skip } = needs("nginx", "chromium");
 
 const page = await readFile(
-  new URL("../../../docs/operating/deployment.md", import.meta.url),
+  new URL("../../../docs/reference/hosting.md", import.meta.url),
   "utf8",
 );
 const DOCUMENTED = /```nginx\n(.*?)```/s.exec(page)?.[1] ?? "";

@@ -248,7 +248,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
   describe(`${engine}, at a quota`, { skip: whyNoDisks("btrfs") }, () => {
     it(`S31: over a quota that only a write reveals (${engine})`, () => {
       const disk = new SmallDisk(LARGE, "btrfs");
-      // As docs/operating/storage.md asks.
+      // As docs/design/storage.md asks.
       if (engine === "lmdb") execFileSync("chattr", ["+C", disk.path]);
       disk.limit(`${SMALL}M`);
       const body = async (trial: Trial, cluster: ProcessCluster): Promise<void> => {

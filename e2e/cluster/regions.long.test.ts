@@ -1,4 +1,4 @@
-/** Members in regions that are 300 ms apart each way, set up as docs/operating/connections.md says. */
+/** Members in regions that are 300 ms apart each way, set up as docs/reference/hosting.md says. */
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";

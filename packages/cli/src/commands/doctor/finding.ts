@@ -11,7 +11,7 @@ export interface Verdict {
 }
 
 export interface Finding extends Verdict {
-  /** Programs may rely on these names, which docs/operating/troubleshooting.md lists. */
+  /** Programs may rely on these names, which docs/reference/diagnostics.md lists. */
   readonly check: string;
 }
 
