@@ -1,4 +1,4 @@
-/** Runs the code of the guides to locks and of the recipes, as a reader would. */
+/** Runs the code of the guides to locks and TypeScript, and of the recipes, as a reader would. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
@@ -7,14 +7,17 @@ import { promisify } from "node:util";
 import { needs } from "@caucus/base/testing/internal";
 import { CAUCUS_BIN, withClient } from "@caucus/cli/internal";
 
-async function codeOf(guide: string, language: string, endpoint: string): Promise<string> {
-  const text = await readFile(new URL(`../../../docs/guides/${guide}.md`, import.meta.url), "utf8");
+async function blocksOf(path: string, language: string, endpoint: string): Promise<string[]> {
+  const text = await readFile(new URL(`../../../${path}`, import.meta.url), "utf8");
   const blocks = [...text.matchAll(new RegExp(`^\`{3}${language}\n(.*?)^\`{3}`, "gms"))];
-  return blocks
-    .map(([, code]) => code)
-    .join("")
-    .replaceAll('"caucus/', '"@caucus/')
-    .replace(/http:\/\/127\.0\.0\.1:1000\d/g, endpoint);
+  return blocks.map(([, code = ""]) =>
+    code.replaceAll('"caucus/', '"@caucus/').replace(/http:\/\/127\.0\.0\.1:1000\d/g, endpoint),
+  );
+}
+
+function runModule(script: string): Promise<{ stdout: string }> {
+  const options = { cwd: import.meta.dirname, timeout: 60_000 };
+  return promisify(execFile)(process.execPath, ["--input-type=module", "--eval", script], options);
 }
 
 const USE_RECIPES = `
@@ -53,19 +56,24 @@ assert.equal(await client.get("services/web/1"), undefined);
 
 test("the recipes do what they say, and leave nothing that keeps a process alive", () =>
   withClient(async (_, endpoint) => {
-    const script = (await codeOf("recipes", "js", endpoint)) + USE_RECIPES;
-    const options = { cwd: import.meta.dirname, timeout: 60_000 };
-    await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", script], options);
+    const script =
+      (await blocksOf("examples/recipes/README.md", "js", endpoint)).join("") + USE_RECIPES;
+    await runModule(script);
+  }));
+
+test("the first program of the guide to TypeScript reads what it wrote", () =>
+  withClient(async (_, endpoint) => {
+    const [script = ""] = await blocksOf("docs/guides/typescript.md", "js", endpoint);
+    assert.equal((await runModule(script)).stdout, "blue\n");
   }));
 
 test("each command of the guide to locks works, one after the other", needs("bash", "curl"), () =>
   withClient(async (client, endpoint) => {
     const strict = `set -eu; export CAUCUS_ENDPOINT=${endpoint}
       curl() { command curl -sS --fail-with-body "$@"; }\n`;
-    const commands = (await codeOf("locks", "sh", endpoint)).replaceAll(
-      "npx caucus",
-      `"${process.execPath}" "${CAUCUS_BIN}"`,
-    );
+    const commands = (await blocksOf("docs/guides/locks.md", "sh", endpoint))
+      .join("")
+      .replaceAll("npx caucus", `"${process.execPath}" "${CAUCUS_BIN}"`);
     const { stdout } = await promisify(execFile)("bash", ["-c", strict + commands]);
     assert.match(stdout, /"value":"10.0.0.8:80"/);
     assert.equal((await client.get("last-backup"))?.version, 2);

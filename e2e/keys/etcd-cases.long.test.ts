@@ -1,6 +1,6 @@
 /**
  * H74: cases that need time, a restart or several nodes, and whose answers were looked up in etcd.
- * Those marked "unlike etcd" are listed with their reasons in docs/guides/http-api.md.
+ * Those marked "unlike etcd" are listed with their reasons in docs/reference/http-api.md.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -17,7 +17,7 @@ test(
     ]) {
       await call(`PUT ${http}/v1/agent/service/register`, { Name, Address, Port: 5_432 });
     }
-    const [line] = /server=\/consul\/[\d.]+#8600/.exec(textOf("docs/guides/dns.md")) ?? [];
+    const [line] = /server=\/consul\/[\d.]+#8600/.exec(textOf("docs/guides/services.md")) ?? [];
     assert.ok(line !== undefined, "the guide has a line for dnsmasq");
     stage.start("dnsmasq", [
       `--conf-file=${await stage.write("dnsmasq.conf", line.replace("8600", `${dnsPort}`))}`,

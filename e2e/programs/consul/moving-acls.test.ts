@@ -21,7 +21,7 @@ async function caucus(...words: string[]): Promise<string> {
   return out;
 }
 
-/** The steps of docs/guides/moving-from-consul.md. Resolves with the address of the agent's DNS. */
+/** The steps of docs/guides/consul.md. Resolves with the address of the agent's DNS. */
 async function move(
   stage: Stage,
   address: string,

@@ -1,4 +1,4 @@
-/** The steps of docs/guides/moving-from-etcd.md, for a control plane as kubeadm makes it. */
+/** The steps of docs/guides/etcd.md, for a control plane as kubeadm makes it. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";

@@ -1,6 +1,6 @@
 /**
  * The part of Consul's HTTP API that registers and discovers services, and its keys, sessions
- * and transactions (docs/guides/coming-from-consul.md). Errors are one line of text.
+ * and transactions (docs/reference/consul-api.md). Errors are one line of text.
  */
 import { unescape as unescapeQuery } from "node:querystring";
 import { isLoopback } from "@caucus/base";

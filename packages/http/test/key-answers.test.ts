@@ -1,6 +1,6 @@
 /**
  * H74: how HTTP names the parameters, results and errors of lists, compactions and leases. The tests
- * of packages/etcd compare their meaning with etcd; docs/guides/http-api.md lists the differences.
+ * of packages/etcd compare their meaning with etcd; docs/reference/http-api.md lists the differences.
  */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";

@@ -1,13 +1,13 @@
-/** H71: the requests in docs/guides/transactions.md get the answers that it shows. */
+/** H71: the requests in docs/guides/keys.md get the answers that it shows. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { createApi } from "./api.ts";
 
-const GUIDE = new URL("../../../../docs/guides/transactions.md", import.meta.url);
+const GUIDE = new URL("../../../../docs/guides/keys.md", import.meta.url);
 
 /** A curl command with its answer in the next block. The body and the URL are quoted or not. */
-const EXAMPLE = /```sh\ncurl (.*?)```\s+```json\n(.*?)```/gs;
+const EXAMPLE = /```sh\ncurl ([^`]*)```\s+```json\n(.*?)```/gs;
 const BODY = /--json '(.*?)'/s;
 const URL_PATH = /http:\/\/127\.0\.0\.1:10001([^'\s]*)/;
 

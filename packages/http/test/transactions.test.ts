@@ -1,6 +1,6 @@
 /**
  * H71: what `/api/txn` answers, step by step. The expected answers are those of etcd 3.4, apart from
- * the differences that docs/guides/transactions.md lists.
+ * the differences that docs/reference/http-api.md lists.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";

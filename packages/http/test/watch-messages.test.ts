@@ -1,6 +1,6 @@
 /**
  * H74: the messages in which HTTP sends a watch. The tests of packages/etcd compare the events with
- * those of etcd; docs/guides/http-api.md lists the differences.
+ * those of etcd; docs/reference/http-api.md lists the differences.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";

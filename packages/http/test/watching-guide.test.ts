@@ -1,4 +1,4 @@
-/** Runs the examples of docs/guides/watching-keys.md as they are written. */
+/** Runs the examples of watches in the guide to keys and in the reference, as they are written. */
 import assert from "node:assert/strict";
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -9,11 +9,14 @@ import { needs } from "@caucus/base/testing/internal";
 import { createHttpServer } from "../src/index.ts";
 import { createFakeKvService } from "../testing/index.ts";
 
-const GUIDE = new URL("../../../../docs/guides/watching-keys.md", import.meta.url);
+const SECTIONS = ["guides/keys.md", "reference/http-api.md"]
+  .map((path) => readFileSync(new URL(`../../../../docs/${path}`, import.meta.url), "utf8"))
+  .map((page) => page.split("\n## Watches\n")[1])
+  .join("");
 
 /** The blocks of a language, in their order, with the address of the test's server. */
 function blocksOf(language: string, port: number): readonly string[] {
-  const text = readFileSync(GUIDE, "utf8").replaceAll(/127\.0\.0\.1:\d+/g, `127.0.0.1:${port}`);
+  const text = SECTIONS.replaceAll(/127\.0\.0\.1:\d+/g, `127.0.0.1:${port}`);
   const pattern = new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$`, "gm");
   return [...text.matchAll(pattern)].map(([, block]) => block ?? "");
 }

@@ -1,6 +1,6 @@
 /**
  * The command behind `/api/txn`, modelled on a transaction of etcd. How it differs from that, and from
- * the older command `transaction`, is in docs/guides/transactions.md.
+ * the older command `transaction`, is in docs/reference/http-api.md.
  *
  * A put or delete with one condition:
  *
