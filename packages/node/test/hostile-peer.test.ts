@@ -59,6 +59,16 @@ function transportOf(
   return transport;
 }
 
+/**
+ * The newest receipts of a member's disk. One node may not have heard of another's yet, and a stranger
+ * without that receipt would be refused as an old copy.
+ */
+function knownBy(identities: readonly Identity[], { key }: Member) {
+  const all = identities.flatMap(({ receipts }) => Object.entries(receipts[key] ?? {}));
+  const newest = Object.fromEntries(all.toSorted(([, left], [, right]) => left - right));
+  return { cluster: identities[0]?.cluster ?? "", receipts: { [key]: newest } };
+}
+
 /** Messages that can't be true, whichever node leads. */
 function liesTo(to: string, from: string, term: number): readonly Message[] {
   const heads = { from, to, term };
@@ -142,8 +152,8 @@ test("R29 R32 K36 N64: no wrong frame, write, snapshot or request ends a node, n
     // With the member stopped, no node can tell yet that a stranger is using its name.
     await away.stop();
     const identities = await Promise.all(nodes.map((node) => identityOf(calls, node)));
-    const known = identities[0] as Identity;
-    const { cluster = "" } = known;
+    const known = knownBy(identities, absent);
+    const { cluster } = known;
     const members = identities.map(({ member }) => member);
     const { key: from } = absent;
     const transport = transportOf(known, { ...absent, rpcAddress: "127.0.0.1:9" }, members);
@@ -197,8 +207,9 @@ test("T29: without the secret, even an absent member's key and receipts do not r
     const secret = createSecret();
     const [security] = await formSecuredCluster([victim, absent], { ring: [secret] });
     const calls = new GrpcNodeCalls(undefined, security);
-    const [known, { member }] = [await identityOf(calls, victim), await identityOf(calls, absent)];
+    const { member } = await identityOf(calls, absent);
     await absent.stop();
+    const known = await identityOf(calls, victim);
     // It trusts the victim, but signs its own certificate with another secret.
     const forger = await NodeSecurity.create({ ring: [createSecret(), secret] });
     await forger.certify(member.key);
