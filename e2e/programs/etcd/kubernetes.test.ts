@@ -36,6 +36,41 @@ test(
 const MAPS = "/api/v1/namespaces/default/configmaps";
 const PREFIX = "/registry/configmaps/default/map-";
 
+/**
+ * The API server ends a watch that falls behind, and client-go then resumes after the last revision that it
+ * saw. This client does so every 97 events too, and never lists again, so an event that it misses stays missed.
+ */
+async function startInformer(ask: ReturnType<typeof clientOf>) {
+  const good = new Set<string>();
+  let { resourceVersion } = JSON.parse(await text(await ask(MAPS))).metadata;
+  let [events, isOver] = [0, false];
+  const follow = async () => {
+    while (!isOver) {
+      const input = await ask(
+        `${MAPS}?watch=1&labelSelector=fate&timeoutSeconds=5&resourceVersion=${resourceVersion}`,
+      );
+      for await (const line of createInterface({ input }).on("error", () => {})) {
+        const { object, type } = JSON.parse(line);
+        assert.notEqual(type, "ERROR", line);
+        resourceVersion = object.metadata.resourceVersion;
+        if (type !== "DELETED" && object.metadata.labels.state === "good") good.add(object.data.n);
+        else good.delete(object.data.n);
+        if (++events % 97 === 0) break;
+      }
+      input.destroy();
+    }
+  };
+  const running = follow();
+  running.catch(() => {});
+  return {
+    good,
+    running,
+    [Symbol.dispose]() {
+      isOver = true;
+    },
+  };
+}
+
 async function undoesMistakes(
   folder: string,
   portBase: number,
@@ -46,27 +81,22 @@ async function undoesMistakes(
     shell(
       `XDG_STATE_HOME="${folder}" npx caucus ${line} --endpoint 127.0.0.1:${portBase} --timeout-ms 60000 2>&1`,
     );
+  using informer = await startInformer(ask);
   for (let first = 0; first < 1_020; first += 20) {
     const labels = { fate: first < 1_000 ? "deleted" : "overwritten", state: "good" };
     const create = async (n: number) =>
       text(await ask(MAPS, { metadata: { name: `map-${n}`, labels }, data: { n: `${n}` } }));
     await Promise.all(Array.from({ length: 20 }, (_, n) => create(first + n)));
   }
-  // The client of one watch, which stays open throughout.
-  const good = new Set<string>();
-  const input = await ask(`${MAPS}?watch=1&labelSelector=fate`);
-  createInterface({ input })
-    .on("error", () => {})
-    .on("line", (line) => {
-      const {
-        object: { data, metadata },
-        type,
-      } = JSON.parse(line);
-      if (type !== "DELETED" && metadata.labels?.state === "good") good.add(data.n);
-      else good.delete(data?.n);
-    });
   const watchSees = (count: number) =>
-    eventually(`the watch shows ${count}`, () => assert.equal(good.size, count), START_MS_MAX);
+    Promise.race([
+      informer.running,
+      eventually(
+        `the watch shows ${count}`,
+        () => assert.equal(informer.good.size, count),
+        START_MS_MAX,
+      ),
+    ]);
   const overwrite = () =>
     kubectl("kubectl label configmaps -l fate=overwritten state=bad --overwrite");
   await watchSees(1_020);
@@ -97,5 +127,4 @@ async function undoesMistakes(
   await caucus(`backup "${folder}/backup"`);
   await caucus("kv compact now");
   await revert(`--backup "${folder}/backup"`);
-  input.destroy();
 }

@@ -102,6 +102,20 @@ test("a revert shows its steps, asks, keeps flags, leaves leases and locks, and 
     assert.deepEqual([await contents(client), readdirSync(plans)], [spoiled, []]);
   }));
 
+test("each key of Kubernetes gets a revision of its own, and so does every key with --one-by-one", () =>
+  withBench(async ({ client, kv }) => {
+    for (const key of ["/registry/a", "/registry/b", "c", "d"]) await client.write(key, "1");
+    for (const [flag, revisions] of [
+      ["", 3],
+      [" --one-by-one", 4],
+    ] as const) {
+      await kv("revert --all --to 1 --yes");
+      await kv(`revert --all --to 5 --yes${flag}`);
+      const { entries } = await client.list("");
+      assert.equal(new Set(entries.map(({ modRevision }) => modRevision)).size, revisions);
+    }
+  }));
+
 test("the largest values and keys, and keys that are no text, come back", () =>
   withBench(async ({ client, kv }) => {
     const put = (key: Buffer) =>

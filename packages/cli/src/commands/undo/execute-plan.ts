@@ -5,6 +5,12 @@ import { isBatchFull } from "../export/key-batches.ts";
 import type { Progress, RevertPlan } from "./revert-plan.ts";
 import { operationOf, type Step } from "./revert-steps.ts";
 
+/**
+ * Kubernetes takes a revision for the change of one object. A client of its API server whose watch ends within
+ * a revision resumes after it, and never learns of the other objects. These are its prefix and OpenShift's.
+ */
+const OF_KUBERNETES = /^\/(registry|kubernetes\.io|openshift\.io)\//;
+
 /** The same plan always gives the same batches. */
 export async function* batchesOf(plan: RevertPlan): AsyncGenerator<readonly Step[]> {
   let batch: Step[] = [];
@@ -15,7 +21,8 @@ export async function* batchesOf(plan: RevertPlan): AsyncGenerator<readonly Step
     // A key is named twice, and JSON may take six bytes for each of its own.
     bytes +=
       2 * Buffer.byteLength(JSON.stringify(step.key)) + Buffer.byteLength(step.put?.value ?? "");
-    if (!isBatchFull(batch.length, bytes)) continue;
+    const isLast = plan.state.isOneByOne || OF_KUBERNETES.test(step.key);
+    if (!isLast && !isBatchFull(batch.length, bytes)) continue;
     yield batch;
     [batch, bytes] = [[], 0];
   }

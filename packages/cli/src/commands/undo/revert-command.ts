@@ -30,6 +30,7 @@ interface RevertFlags extends ClientFlags, FenceFlags {
   readonly backup: string | undefined;
   readonly otherCluster: boolean;
   readonly all: boolean;
+  readonly oneByOne: boolean;
   readonly dryRun: boolean;
   readonly yes: boolean;
   readonly planDir: string | undefined;
@@ -63,6 +64,11 @@ export const REVERT: CliCommand = defineCommand<RevertFlags>({
       doc: "Takes a backup of another cluster, such as the one that this one was restored from.",
     },
     all: { type: "flag", settableBy: "flag", doc: "Reverts all keys, instead of a PREFIX." },
+    oneByOne: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Writes each key in a revision of its own, which Kubernetes needs. Keys below /registry/ get that anyway.",
+    },
     dryRun: { type: "flag", settableBy: "flag", doc: "Prints every step, and writes nothing." },
     yes: { type: "flag", settableBy: "flag", doc: "Does not ask." },
     planDir: {
@@ -148,10 +154,11 @@ async function revert(run: Run): Promise<ExitName> {
   }
 }
 
-function requestOf({ backup, to }: RevertFlags): string {
+function requestOf({ backup, oneByOne, to }: RevertFlags): string {
   const given = { "--backup": backup === "-" ? backup : backup && resolve(backup), "--to": to };
   return Object.entries(given)
     .flatMap(([name, value]) => (value === undefined ? [] : `${name} ${JSON.stringify(value)}`))
+    .concat(oneByOne ? ["--one-by-one"] : [])
     .join(" ");
 }
 
@@ -187,7 +194,12 @@ function draft(
       ))
         yield stepOf(each);
     }
-    const head = { request: requestOf(flags), pastRevision, seenRevision };
+    const head = {
+      request: requestOf(flags),
+      pastRevision,
+      seenRevision,
+      isOneByOne: flags.oneByOne,
+    };
     return RevertPlan.draft(path, head, steps()).finally(() => bar.end());
   });
 }

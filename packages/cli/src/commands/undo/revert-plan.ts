@@ -21,6 +21,8 @@ export interface PlanHead {
   readonly request: string;
   readonly pastRevision: number;
   readonly seenRevision: number;
+  /** Whether each key gets a revision of its own. */
+  readonly isOneByOne: boolean;
 }
 
 export interface Progress {
