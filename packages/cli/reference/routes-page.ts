@@ -8,8 +8,8 @@ const HEAD = `# Routes
 
 <!-- Written by \`npm run fix\` from the routes that a node declares; changes here are lost. -->
 
-A node shows the bodies and answers of its own API at \`/docs\`. [The HTTP API](../guides/http-api.md) describes errors,
-and the dialects, whose routes are not listed here. [Coming from etcd](../guides/coming-from-etcd.md) has etcd's API.
+A node shows the bodies and answers of its own API at \`/docs\`. [The HTTP API](http-api.md) describes errors,
+and the dialects, whose routes are not listed here. [The etcd API](etcd-api.md) has its own page.
 
 With a secret, a route takes [the right](../operating/access.md) in its row. *credential* means that any valid one gets
 in, and is then judged by the keys or services that the request touches. *public* takes none.
@@ -17,7 +17,7 @@ in, and is then judged by the keys or services that the request touches. *public
 const OF_CONSUL = `## Consul's API
 
 \`*\` stands for a name or a key. Parameters of all routes, such as \`dc\` and \`wait\`, are left out. A [token of
-Consul](../guides/consul-acls.md) is judged by its own rules. [Coming from Consul](../guides/coming-from-consul.md)
+Consul](consul-acls.md) is judged by its own rules. [The reference](consul-api.md#differences)
 lists the differences.
 `;
 
