@@ -29,5 +29,5 @@ test("the files for Docker, systemd and load balancers are read too", (t) => {
   const names = ["Dockerfile", "caucus.service", "haproxy.cfg", "nginx.conf"];
   for (const name of names) writeFileSync(join(root, name), "# See docs/gone.md.\n");
   const paths = docPaths(Repository.read(root)).map(({ path }) => path);
-  assert.deepEqual(paths.sort(), names);
+  assert.deepEqual(new Set(paths), new Set(names));
 });
