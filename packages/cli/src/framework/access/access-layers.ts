@@ -26,7 +26,7 @@ export function accessLayer(
   environment: Environment,
 ): Layer {
   const namedAt = given.findIndex((layer) => layer.has("profile"));
-  const name = given[namedAt]?.get("profile")?.texts[0];
+  const name = given[namedAt]?.get("profile");
   const layers =
     name === undefined ? given : given.toSpliced(namedAt + 1, 0, profileLayer(name, environment));
   const merged = new Map<string, RawValue>();

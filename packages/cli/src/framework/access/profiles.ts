@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { ExitError, systemCode } from "../command/exit-codes.ts";
-import type { Layer } from "../config/layers.ts";
+import type { Layer, RawValue } from "../config/layers.ts";
 import type { Environment } from "../config/read-environment.ts";
 import { readTextFile } from "../text-file.ts";
 
@@ -51,11 +51,19 @@ export function readProfile(name: string, environment: Environment): Profile {
   throw new ExitError("usage", `${path} is no readable profile; caucus profile set replaces it`);
 }
 
-export function profileLayer(name: string, environment: Environment): Layer {
+/**
+ * The options count as flags only if a flag has named the profile. Commands refuse flags that they have
+ * no use for, and an exported `CAUCUS_PROFILE` must not make them fail.
+ */
+export function profileLayer(
+  { source, texts: [name = ""] }: RawValue,
+  environment: Environment,
+): Layer {
+  const kind = source.kind === "flag" ? "flag" : "environment";
   return new Map(
     Object.entries(readProfile(name, environment)).map(([field, text]) => [
       field,
-      { source: { kind: "flag", name: `${field} of --profile ${name}` }, texts: [text] },
+      { source: { kind, name: `${field} of --profile ${name}` }, texts: [text] },
     ]),
   );
 }
