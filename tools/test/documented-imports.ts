@@ -1,6 +1,6 @@
 /** Runs the examples of the docs in a project that has installed `caucus`, `etcd3`, `consul` and `@types/node`. */
 import assert from "node:assert/strict";
-import { execFile, spawn } from "node:child_process";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -8,6 +8,18 @@ import { eventually, freePortRow } from "@caucus/base/testing";
 
 export const ROOT: string = resolve(import.meta.dirname, "../../..");
 const IN_TESTS = "docs/guides/caucus-in-your-tests.md";
+
+/** Lets the test send bursts through the guide's member, or have it die between applying a command and replying. */
+const COUNTER_PROBE = `process.on("message", async (length: number | "crash") => {
+  if (length === "crash") {
+    const propose = raft.driver.propose.bind(raft.driver);
+    raft.driver.propose = (data, deadlineMs) => propose(data, deadlineMs, () => process.kill(process.pid, "SIGKILL"));
+    return;
+  }
+  const calls = Array.from({ length }, () => raft.propose(Uint8Array.of(1), { timeoutMs: 60_000 }));
+  const results = await Promise.all(calls.map((call) => call.catch((error) => error.outcome)));
+  process.send?.({ results, role: raft.driver.status().role });
+});`;
 
 export function exampleOf(path: string, place = 0): string {
   const blocks = [...readFileSync(join(ROOT, path), "utf8").matchAll(/^```ts\n(.*?)^```/gms)];
@@ -41,7 +53,10 @@ export async function assertExamplesWork(project: string, commands: number): Pro
     "one-node.ts": exampleOf(IN_TESTS, 1),
     "readme.ts": exampleOf("README.md"),
     "gossip.ts": exampleOf("packages/chitchat/README.md").replaceAll("10001", `${port}`),
-    "counter.ts": counterAt(port),
+    // On a busy machine, a burst blocks the followers for longer than the default timeout.
+    "counter.ts":
+      counterAt(port).replace("rules:", "raft: { electionTimeoutMs: 2000 }, rules:") +
+      COUNTER_PROBE,
     "client.ts": `import { startCluster } from "caucus"; await using own = await startCluster();\n${exampleOf("packages/client/README.md").replace(/\["http.*?\]/, "own.endpoints")}`,
     "further.ts": paths
       .map((path, at) => `export * as part${at} from "caucus/${path}";\n`)
@@ -64,31 +79,54 @@ export async function assertExamplesWork(project: string, commands: number): Pro
   await assertCounterLasts(project, port + 3, commands);
 }
 
-/** Counts on three processes of the Raft guide, kills them all, and starts them again. */
+/** N280: counts on three processes of the Raft guide, kills the leader meanwhile, then all, and starts them again. */
 async function assertCounterLasts(cwd: string, port: number, commands: number): Promise<void> {
   const urls = [1, 2, 3].map((id) => `http://127.0.0.1:${port + id}`);
-  const withMembers = async (use: () => Promise<unknown>) => {
+  const withMembers = async (use: (children: ChildProcess[]) => Promise<unknown>) => {
     const children = ["1", "2", "3"].map((id) =>
-      spawn(process.execPath, ["counter.js", id], { cwd, stdio: ["ignore", "ignore", "inherit"] }),
+      spawn(process.execPath, ["counter.js", id], {
+        cwd,
+        stdio: ["ignore", "ignore", "inherit", "ipc"],
+      }),
     );
     const ended = Promise.all(children.map((child) => once(child, "close")));
-    await use().finally(() => {
+    await use(children).finally(() => {
       for (const child of children) child.kill("SIGKILL");
       return ended;
     });
   };
-  let [confirmed, sent, at] = [0, 0, 0];
-  const count = async () => {
-    const response = await fetch(`${urls[at++ % 3]}/?times=1000`, { method: "POST" });
-    const kinds = (await response.json()) as Record<string, number>;
-    confirmed += kinds["applied"] ?? 0;
-    sent += (kinds["applied"] ?? 0) + (kinds["unknown"] ?? 0);
-    if (kinds["applied"]) at--;
-    return "applied" in kinds;
+  const outcomes: (number | string)[] = [];
+  const count = async (child: ChildProcess, times: number): Promise<string> => {
+    child.send(times);
+    const [{ results, role }] = await once(child, "message", {
+      signal: AbortSignal.timeout(90_000),
+    });
+    outcomes.push(...results);
+    return role;
   };
-  await withMembers(async () => {
-    while (confirmed < commands) await eventually("a leader counts", count);
+  await withMembers(async (children) => {
+    for (const url of urls) {
+      await eventually("a member answers", async () => (await fetch(url)).ok);
+      outcomes.push(Number(await (await fetch(url, { method: "POST" })).text()));
+    }
+    const leader = await eventually("a member leads", async () => {
+      const roles = await Promise.all(children.map((child) => count(child, 0)));
+      return children[roles.indexOf("leader")] ?? false;
+    });
+    const followers = children.filter((child) => child !== leader);
+    const burst = () => Promise.all(followers.map((child) => count(child, 10_000)));
+    leader.send("crash");
+    await count(leader, 0);
+    await burst();
+    assert.ok(outcomes.includes("unknown"), "the leader's death interrupted no command");
+    do await burst();
+    while (outcomes.length < commands);
   });
+  const counts = outcomes.filter((outcome) => outcome !== "unknown");
+  const [confirmed, sent] = [counts.length, outcomes.length];
+  assert.ok(counts.every(Number.isInteger), "a command that did not happen was not retried");
+  assert.equal(new Set(counts).size, confirmed);
+  assert.ok(confirmed > sent / 2, `only ${confirmed} of ${sent} commands were confirmed`);
   await withMembers(async () => {
     for (const url of urls) {
       const found = await eventually("a member answers", async () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,6 +16,7 @@ import {
 } from "@caucus/raft";
 import { MemoryNetwork, MemoryStateMachine, type StateRules } from "@caucus/raft/memory";
 import { testStateMachine } from "@caucus/raft/testing";
+import { GrpcNodeCalls, RPC_DEFAULTS } from "@caucus/rpc";
 import { createSecret } from "@caucus/security";
 import { openMemoryStorage, openStorage } from "@caucus/storage";
 import { type RunningRaft, startRaft } from "../src/standalone/start-raft.ts";
@@ -27,6 +29,7 @@ const rules: StateRules<number, number> = {
   encode: (count) => Buffer.from(`${count}`.padStart((count % 3) * 300_000)),
   decode: (bytes) => Number(Buffer.from(bytes).toString()),
 };
+const ONE = Uint8Array.of(1);
 const raftDriver = { compactionEntries: 10, compactionKeepEntries: 2 };
 
 testStateMachine("StoredStateMachine", async () => {
@@ -194,6 +197,124 @@ test("N210: rules that would lose the state stop their member, and say why", asy
       await eventually("it stops", () => driver.status().poisoned?.message ?? false),
       message,
     );
+  }
+});
+
+test("N280: a burst on any member waits, and each proposal gets the result of its own command", async (t) => {
+  const start = await starter(t, createSecret().reveal());
+  const apply = (sum: number, command: Uint8Array) => ({
+    state: sum + 1,
+    result: () => command.length,
+  });
+  const options = {
+    rules: { ...rules, apply },
+    raftDriver: { proposalsMax: 10_000 },
+    raft: { electionTimeoutMs: 5_000 },
+  };
+  const members = await Promise.all([start(1, options), start(2, options)]);
+  const waiting = { timeoutMs: 120_000, signal: new AbortController().signal };
+  const sizes = Array.from({ length: 10_000 }, (_, at) => (at < 2 ? 12 * 2 ** 20 : at % 251));
+  await Promise.all(
+    members.map(async ({ propose }) => {
+      const results = Promise.all(sizes.map((size) => propose(new Uint8Array(size), waiting)));
+      await assert.rejects(propose(ONE), { code: "overloaded", outcome: "not_applied" });
+      assert.deepEqual(
+        (await results).map((result) => (result as unknown as () => number)()),
+        sizes,
+      );
+    }),
+  );
+  for (const { read } of members) assert.equal(await read(), 20_000);
+  assert.deepEqual(getEventListeners(waiting.signal, "abort"), []);
+});
+
+test("N280: a call that fails says whether its write may have happened", async (t) => {
+  const start = await starter(t, undefined);
+  const leader = await start(1, { join: [] });
+  const learner = await start(2);
+  for (const wrong of [5_000, { timeout: 1 }, { timeoutMs: "1s" }, { signal: 1 }])
+    await assert.rejects(learner.propose(ONE, wrong as object), { code: "invalid_argument" });
+  await assert.rejects(learner.propose("1" as never), /must be a Uint8Array/);
+  await assert.rejects(learner.propose(ONE, { signal: AbortSignal.abort() }), {
+    code: "aborted",
+    outcome: "not_applied",
+  });
+  assert.equal(await learner.propose(ONE), 1);
+  const giveUp = new AbortController();
+  const sent = learner.propose(ONE, { signal: giveUp.signal });
+  setImmediate(() => giveUp.abort());
+  await assert.rejects(sent, { code: "aborted", outcome: "unknown" });
+  await eventually("it is applied all the same", () => learner.state === 2);
+  await leader.stop();
+  await assert.rejects(learner.read({ timeoutMs: 300 }), { code: "timeout" });
+  const retried = learner.propose(ONE, { timeoutMs: 60_000 });
+  const again = await start(1);
+  assert.equal(await retried, 3);
+  await again.stop();
+  const open = [learner.propose(ONE), learner.read(), learner.promote(2)];
+  await Promise.all([
+    ...open.map((call) => assert.rejects(call, { code: "unavailable" })),
+    learner.stop(),
+  ]);
+  await assert.rejects(learner.propose(ONE), { code: "unavailable", outcome: "not_applied" });
+});
+
+test("N280: a command that reaches its proposer within a snapshot counts once, and has no result", async (t) => {
+  const start = await starter(t, undefined);
+  const leader = await start(1, { join: [] });
+  const learner = await start(2, { raft: { electionTimeoutMs: 30_000 } });
+  await learner.read();
+  const deaf = t.mock.method(learner.driver, "receive", () => {});
+  const failed = assert.rejects(learner.propose(ONE, { timeoutMs: 60_000 }), {
+    code: "compacted",
+    message: /has applied the write/,
+  });
+  await eventually("the leader has it", () => leader.state === 1);
+  await count([leader], 50);
+  await eventually("the log is compacted", () => leader.driver.compact() > 20);
+  deaf.mock.restore();
+  await failed;
+  assert.equal(await learner.read(), 51);
+});
+
+test("any member promotes a learner, but only one that keeps up", async (t) => {
+  const start = await starter(t, undefined);
+  const leader = await start(1, { join: [] });
+  const second = await start(2);
+  await (await start(3)).stop();
+  await assert.rejects(second.promote(4), /id must be one of the numbers 1, 2, 3/);
+  await eventually("it is missed", () =>
+    leader.driver.status().peers.some(({ lastContactMs }) => lastContactMs > 2_000),
+  );
+  await assert.rejects(leader.promote(3, { timeoutMs: 1_000 }), {
+    code: "timeout",
+    outcome: "not_applied",
+    message: /has not caught up/,
+  });
+  await start(3);
+  await Promise.all([2, 3, 3, 1].map((id) => second.promote(id, { timeoutMs: 60_000 })));
+  assert.equal(second.driver.status().configuration.voters.length, 3);
+});
+
+test("a leader takes no forwarded write of a stranger or of another cluster", async (t) => {
+  const calls = new GrpcNodeCalls(RPC_DEFAULTS);
+  t.after(() => calls.close());
+  for (const [secret, reason] of [
+    [undefined, "not-understood"],
+    [createSecret().reveal(), "unreachable"],
+  ]) {
+    const alone = await (await starter(t, secret))(1, { join: [] });
+    const address = `${alone.driver.status().configuration.members[0]?.rpcAddress}`;
+    const write = {
+      data: ONE,
+      principal: Buffer.from(`propose ${"0".repeat(32)}`),
+      timeoutMs: 30_000,
+    };
+    assert.deepEqual(await new Promise((done) => calls.forward(address, write, done)), {
+      kind: "refused",
+      reason,
+    });
+    assert.equal(await alone.read(), 0);
   }
 });
 

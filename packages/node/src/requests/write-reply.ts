@@ -26,7 +26,7 @@ export type Attempt =
 
 export type LeaderReply = WriteReply<CommandResult>;
 
-export function replyOfProposal(outcome: ProposalOutcome<CommandResult>): LeaderReply {
+export function replyOfProposal<Result>(outcome: ProposalOutcome<Result>): WriteReply<Result> {
   switch (outcome.kind) {
     case "applied":
     case "overloaded":

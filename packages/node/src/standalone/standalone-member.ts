@@ -11,40 +11,43 @@ import {
   type Member,
   memberOf,
   RaftDriver,
-  type StateMachine,
 } from "@caucus/raft";
-import type { JoinReply, JoinRequest } from "@caucus/rpc";
+import type { JoinReply, JoinRequest, NodeCallHandler } from "@caucus/rpc";
 import { createNodeCallHandler } from "../assembly/node-call-handler.ts";
 import type { LocalNode } from "../assembly/phases/local-node.ts";
 import { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
 import { introduce } from "../membership/introduction.ts";
 import { Joiner } from "../membership/join/joiner.ts";
 import { GrpcNodeRpc } from "../runtime/node-rpc.ts";
+import { COMMAND_BYTES_MAX, MemberRequests } from "./member-requests.ts";
+import type { StoredStateMachine } from "./stored-state-machine.ts";
 
 const JOIN_TIMEOUT_MS = 10_000;
 const CLOSE_GRACE_MS = 200;
-/**
- * A gRPC message has up to 16 MiB: 1 MiB of earlier messages, an append, and the command that reaches the
- * append's limit. A larger one would never arrive, and would hold up all later commands.
- */
-const COMMAND_BYTES_MAX: number = 12 * 1_024 * 1_024;
 const APPEND_BYTES_MAX: number = 2 * 1_024 * 1_024;
 
-export class StandaloneMember<Result> {
+export class StandaloneMember<State, Result> {
   readonly #node: LocalNode;
-  readonly #machine: StateMachine<Result>;
+  readonly #machine: StoredStateMachine<State, Result>;
   readonly #rpc: GrpcNodeRpc;
   #logState: LogState;
   /** Undefined until Raft runs. */
   #driver: RaftDriver<Result> | undefined;
+  #requests: MemberRequests<Result> | undefined;
 
-  constructor(node: LocalNode, machine: StateMachine<Result>) {
+  constructor(node: LocalNode, machine: StoredStateMachine<State, Result>) {
     const { alarm, clock, config, deadlines, logger, receipts, runtime, storage } = node;
     const usual = createNodeCallHandler(node, async () => ({
       kind: "failed",
       error: { code: "unsupported", message: "this member runs Raft for another application" },
     }));
-    const handler = { ...usual, join: (request: JoinRequest) => this.#admit(request) };
+    const handler: NodeCallHandler = {
+      ...usual,
+      join: (request) => this.#admit(request),
+      forward: (write, reply) =>
+        this.#requests ? this.#requests.accept(write, reply) : reply({ kind: "not-leader" }),
+    };
+    machine.onResult = (index, result) => this.#requests?.results.record(index, result);
     const options = { handler, receipts, rng: runtime.rng, logger, security: config.security };
     this.#node = node;
     this.#machine = machine;
@@ -57,7 +60,7 @@ export class StandaloneMember<Result> {
   }
 
   /** Resolves once this member belongs to a cluster; with undefined if it has ended before. */
-  async start(): Promise<RaftDriver<Result> | undefined> {
+  async start(): Promise<MemberRequests<Result> | undefined> {
     const { config, lifecycle, promises, self, signal } = this.#node;
     await config.security?.certify(self.key);
     await this.#rpc.listen(config.rpcListenAddress ?? "", "listen");
@@ -79,15 +82,17 @@ export class StandaloneMember<Result> {
       });
     if (lifecycle.life.kind !== "waiting") return undefined;
     this.#driver = driver;
+    this.#requests = new MemberRequests(this.#node, driver, calls);
     this.#rpc.setPeerHandler(driver);
     if (voters.length === 1 || (isNew && voters.length > 0)) driver.campaignNow();
     driver.tick();
-    return driver;
+    return this.#requests;
   }
 
   async stop(): Promise<void> {
     const { alarm, deadlines, lifecycle } = this.#node;
     lifecycle.stopping();
+    this.#requests?.calls.stop();
     this.#driver?.stop();
     alarm.stop();
     deadlines.expireAll();
@@ -158,6 +163,7 @@ export class StandaloneMember<Result> {
           receipts.forget(removed);
           transport.setPeers(members);
         },
+        applied: (index) => this.#requests?.results.advance(index),
         poisoned: (error) => lifecycle.poisoned(error),
       },
     });

@@ -7,8 +7,11 @@ import { openStorage } from "@caucus/storage";
 import { type NodeConfig, resolveNodeConfig } from "../assembly/node-options.ts";
 import { type LocalNode, openLocalNode } from "../assembly/phases/local-node.ts";
 import { SYSTEM_RUNTIME } from "../assembly/start-node.ts";
+import type { RaftCallOptions } from "./open-calls.ts";
 import { StandaloneMember } from "./standalone-member.ts";
 import { StoredStateMachine } from "./stored-state-machine.ts";
+
+export type { RaftCallOptions };
 
 /** Certificates are replaced after days. */
 const RENEW_EVERY_MS = 3_600_000;
@@ -34,7 +37,16 @@ export interface StartRaftOptions<State, Result> {
 }
 
 export interface RunningRaft<State, Result> extends AsyncDisposable {
-  /** Its deadlines are times of `performance.now()`. */
+  /**
+   * Resolves with what this member's `apply` returned for the command, whichever member leads.
+   * @throws CaucusError whose `outcome` is `unknown` if a repetition could apply the command twice
+   */
+  propose(command: Uint8Array, options?: RaftCallOptions): Promise<Result>;
+  /** Resolves with the state, once that has all that any member confirmed before the call. */
+  read(options?: RaftCallOptions): Promise<State>;
+  /** Waits until the learner with this id has caught up, and makes it a voter. Fails like `propose`. */
+  promote(id: number, options?: RaftCallOptions): Promise<void>;
+  /** The layer below, with callbacks. Its deadlines are times of `performance.now()`. */
   readonly driver: RaftDriver<Result>;
   /** As far as this member has applied the log. */
   readonly state: State;
@@ -77,7 +89,7 @@ async function run<State, Result>(
   const renewal = setInterval(() => lifecycle.background(renew()), RENEW_EVERY_MS);
   const giveUp = (): void => lifecycle.stopping();
   signal?.addEventListener("abort", giveUp);
-  const driver = await member
+  const requests = await member
     .start()
     .catch((thrown: unknown) => void lifecycle.giveUp(CaucusError.from(thrown)));
   signal?.removeEventListener("abort", giveUp);
@@ -91,9 +103,12 @@ async function run<State, Result>(
     lifecycle.stopped();
     await ended;
   };
-  if (driver === undefined) throw await stop().then(() => ended);
+  if (requests === undefined) throw await stop().then(() => ended);
   return {
-    driver,
+    propose: (command, options) => requests.propose(command, options),
+    read: (options) => requests.read(options).then(() => machine.state),
+    promote: (id, options) => requests.promote(id, options),
+    driver: requests.driver,
     get state(): State {
       return machine.state;
     },

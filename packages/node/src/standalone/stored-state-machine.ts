@@ -45,6 +45,7 @@ interface Checkpoint<State> {
 
 export class StoredStateMachine<State, Result> implements StateMachine<Result> {
   readonly opened: SnapshotMeta;
+  onResult: ((index: number, result: Result) => void) | undefined;
   readonly #rules: StateRules<State, Result>;
   readonly #store: StateStore;
   #now: Checkpoint<State>;
@@ -81,6 +82,7 @@ export class StoredStateMachine<State, Result> implements StateMachine<Result> {
       if (entry.kind !== "command") return undefined;
       const { result, state } = this.#rules.apply(this.#now.state, entry.data);
       this.#now.state = state;
+      this.onResult?.(entry.index, result);
       return result;
     });
   }
