@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import { eventually, freePortRow } from "@caucus/base/testing";
 
 export const ROOT: string = resolve(import.meta.dirname, "../../..");
-const IN_TESTS = "docs/guides/caucus-in-your-tests.md";
+const IN_TESTS = "docs/guides/typescript.md";
 
 /** Lets the test send bursts through the guide's member, or have it die between applying a command and replying. */
 const COUNTER_PROBE = `process.on("message", async (length: number | "crash") => {
@@ -50,7 +50,8 @@ export async function assertExamplesWork(project: string, commands: number): Pro
   const paths = ["raft/memory", "raft/testing", "chitchat/wire", "chitchat/testing"];
   const files = {
     "failover.test.ts": exampleOf(IN_TESTS),
-    "one-node.ts": exampleOf(IN_TESTS, 1),
+    "one-node.ts": exampleOf(IN_TESTS, 2),
+    "secured.ts": exampleOf(IN_TESTS, 1),
     "readme.ts": exampleOf("README.md"),
     "gossip.ts": exampleOf("packages/chitchat/README.md").replaceAll("10001", `${port}`),
     // On a busy machine, a burst blocks the followers for longer than the default timeout.
@@ -72,6 +73,7 @@ export async function assertExamplesWork(project: string, commands: number): Pro
   );
   assert.match(await node(project, "--test", "failover.test.js"), /pass 1\n/);
   assert.equal(await node(project, "one-node.js"), "blue\n");
+  assert.match(await node(project, "secured.js"), /^blue\n/);
   assert.equal(await node(project, "readme.js"), "world\n");
   assert.equal(await node(project, "gossip.js"), "b: sky is blue\n");
   assert.match(await node(project, "client.js"), /^resize/);

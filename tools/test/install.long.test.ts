@@ -104,7 +104,7 @@ async function assertImportsWork(project: string) {
       await cluster.stop();
     }
   }, 120000);`;
-  const example = exampleOf("docs/guides/caucus-in-your-tests.md").replace(
+  const example = exampleOf("docs/guides/typescript.md").replace(
     'test } from "node:test"',
     'expect, test, vi } from "vitest"',
   );

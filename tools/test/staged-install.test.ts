@@ -41,7 +41,7 @@ test("the examples of the docs compile and run against an install, and 100,000 c
     await node(project, command, "secret", "ca", "--secret-file", "secret"),
     /BEGIN CERT/,
   );
-  const forJest = `require("${installed}/dist/index.cjs").startCluster({ secretFile: "secret" })
+  const forJest = `require("${installed}/dist/index.cjs").startCluster({ secure: true })
     .then((own) => own.client.get("k").then(console.log).finally(own.stop))`;
   assert.equal(await node(project, "--input-type=commonjs", "--eval", forJest), "undefined\n");
 });

@@ -1,5 +1,6 @@
-/** `caucus`: starts nodes from a program, as child processes (docs/guides/caucus-in-your-tests.md). */
+/** `caucus`: starts nodes from a program, as child processes (docs/guides/typescript.md). */
 export type { ChildNode, StartNodeOptions } from "./launch/child-node.ts";
+export type { ClusterCredentials } from "./launch/cluster-credentials.ts";
 export {
   type ChildCluster,
   type StartClusterOptions,

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { ChildProcess } from "node:child_process";
-import { readdirSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { createClient, nodeTransport } from "@caucus/client";
 import { createSecret } from "@caucus/security";
 import { startCluster, startNode } from "../src/index.ts";
 import { gone, isAlive, startProgram } from "../testing/caucus-process.ts";
@@ -21,6 +22,8 @@ test("a secured cluster outlasts its leader, which comes back with its data", as
     onLog: (_, id) => logged.add(id),
   });
   await cluster.client.write("k", "v");
+  assert.throws(() => cluster.credentials, /needs startCluster/);
+  assert.equal({ ...cluster }.nodes.length, 3);
   const first = await cluster.leader();
   await first.kill();
   assert.deepEqual([first.pid, (await first.ended).signal], [undefined, "SIGKILL"]);
@@ -38,18 +41,43 @@ test("a secured cluster outlasts its leader, which comes back with its data", as
   await assert.rejects(first.restart(), /stopped for good/);
 });
 
+test("secure refuses a client without the token, and a node joins by the cluster's endpoints", async () => {
+  await using cluster = await startCluster({ secure: true, storage: "memory" });
+  const {
+    credentials: { ca, secretFile, token },
+    endpoints,
+    nodes,
+  } = cluster;
+  const access = { endpoints: [`https://${nodes[0].address}`], transport: nodeTransport({ ca }) };
+  await assert.rejects(createClient(access).get("k"), { code: "unauthenticated" });
+  await createClient({ ...access, token }).write("k", "v");
+  await using node = await startNode({ id: 2, join: endpoints, seed: endpoints, secretFile });
+  await node.ready();
+  assert.equal((await node.client.get("k"))?.value, "v");
+  await cluster.stop();
+  assert.equal(existsSync(secretFile), false);
+});
+
 test("a wrong option, or a node that can't start, rejects with its cause", async () => {
   for (const [options, message] of [
     [{ size: 0 }, /size must be an integer from 1 to 9/],
     [{ listen: "127.0.0.1:1" }, /listen must be left to the cluster/],
     [{ conf: "a.toml" }, /"conf" is no option here/],
     [{ nodeMeta: { a: "b" } }, /a list of texts/],
-    [{ logLevl: "warn" }, /did you mean --log-level/],
-    [{ size: 2, storage: "paper" }, /node 1 can't start: .*rocksdb/],
+    [{ logLevl: "warn" }, /did you mean logLevel/],
+    [{ size: 2, storage: "paper" }, /^storage must be .*rocksdb/],
+    [{ nodes: 3 }, /^"nodes" is no option here; there are size, /],
+    [{ timeoutMs: "30s" }, /timeoutMs must be a number/],
+    [{ onLog: true }, /onLog must be a function/],
+    [{ secure: "yes" }, /secure must be true or false/],
+    [{ secure: true, insecure: true }, /insecure must be left out with secure/],
+    [{ tlsKeyFile: "key" }, /^node 1 can't start: (?!.*--).*tlsKeyFile/],
   ] as const)
     await assert.rejects(startCluster(options as object), { code: "invalid_argument", message });
   await using node = await startNode({ id: 1, bootstrapExpect: 3 });
   await assert.rejects(node.ready({ timeoutMs: 1 }), /node 1 was not ready within 1 ms: ./);
+  await assert.rejects(node.ready({ timeoutMs: "30s" as never }), /timeoutMs must be a number/);
+  await assert.rejects(startNode({ secure: true } as object), /startCluster takes it/);
   await assert.rejects(startNode({ listen: `${node.host}:${node.port}` }), /in use/);
 });
 
@@ -120,6 +148,7 @@ test("the timeout and the signal also end the wait for nodes that never listen",
   const hang = "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60000)";
   process.env = { ...env, NODE_OPTIONS: `--import=data:text/javascript,${encodeURI(hang)}` };
   await assert.rejects(startCluster({ timeoutMs: 100 }), /within 100 ms: not all nodes listen/);
+  await assert.rejects(startNode({ timeoutMs: 100 }), /has not started within 100 ms/);
   await assert.rejects(startCluster({ signal: AbortSignal.timeout(100) }), {
     name: "TimeoutError",
   });

@@ -6,25 +6,12 @@ import { EXIT_CODES } from "../framework/command/exit-codes.ts";
 import { optionName } from "../framework/command/option-schema.ts";
 import { withoutOwnVariables } from "../framework/config/read-environment.ts";
 import type { NodeFlags } from "../options/node-schema.ts";
+import type { Refused } from "./resolve-options.ts";
 import { type NodeExit, type SpawnedNode, spawnNode } from "./spawn-node.ts";
 import { type WaitOptions, waitFor, whyNotForwarding, whyNotReady } from "./waiting.ts";
 
 /** After its parent was killed, a node holds its ports and its directory for a moment. */
 const IN_USE_SECONDS = 3;
-
-/** The parent must know the addresses and the secret, so neither a file nor another name may give them. */
-const REFUSED = [
-  "conf",
-  "config",
-  "demo",
-  "services",
-  "exitWithParent",
-  "listenAddr",
-  "httpAddr",
-  "raftAddr",
-  "dataPath",
-] as const;
-type Refused = (typeof REFUSED)[number];
 
 /** The options of `caucus node`, with `dataDir` for `--data-dir` and so on. */
 export type StartNodeOptions = {
@@ -41,6 +28,8 @@ export interface ChildNode extends AsyncDisposable {
   readonly endpoint: string;
   readonly host: string;
   readonly port: number;
+  /** `host:port` of the endpoint. */
+  readonly address: string;
   /** The URL of etcd's API, and the `host:port` of DNS. Undefined if the node does not serve that. */
   readonly etcdEndpoint: string | undefined;
   readonly dnsAddress: string | undefined;
@@ -65,7 +54,7 @@ export interface NodeOwner {
   stopped(): Promise<void>;
 }
 
-/** Resolves once the node listens. */
+/** Takes resolved options, and resolves once the node listens. */
 export async function launchNode(options: StartNodeOptions, owner: NodeOwner): Promise<ChildNode> {
   const { onLog, ...flags } = options;
   const { dnsAddr, etcdAddr, id } = flags;
@@ -84,7 +73,7 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
       if (url !== undefined) return reachable(url);
       const exit = await current.ended;
       if (!exit.message.includes("in use") || process.uptime() > endSeconds)
-        throw errorOf(`${name} can't start`, exit);
+        throw await errorOf(`${name} can't start`, exit);
     }
   };
   const kill = async (signal: NodeJS.Signals): Promise<void> => {
@@ -104,7 +93,7 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
     return stopping;
   };
   const look = async (): Promise<string | undefined> => {
-    if (current.exit !== undefined) throw errorOf(`${name} has ended`, current.exit);
+    if (current.exit !== undefined) throw await errorOf(`${name} has ended`, current.exit);
     const isAgent = id === undefined && Boolean(flags.seed?.length);
     return (
       (await whyNotReady(client, [endpoint])) ?? (isAgent ? whyNotForwarding(client) : undefined)
@@ -115,6 +104,7 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
     endpoint,
     host,
     port,
+    address,
     etcdEndpoint: etcdAddr && reachable(`${scheme}://${etcdAddr}`),
     dnsAddress: dnsAddr,
     client,
@@ -144,32 +134,16 @@ export function clientFor(endpoints: readonly string[], { secretFile }: StartNod
   return createClient({ endpoints, ...access });
 }
 
-/** The node itself judges names and values, so that the parent need not load the server. */
 function argumentsOf(flags: Omit<StartNodeOptions, "onLog">): string[] {
-  return Object.entries(flags).flatMap(([field, given]: [string, unknown]) => {
-    const values = [given ?? []].flat();
-    if (
-      values.length > 0 &&
-      (REFUSED.some((each) => each === field) || !/^[a-z][a-zA-Z\d]*$/.test(field))
-    )
-      throw new CaucusError(
-        "invalid_argument",
-        `${JSON.stringify(field)} is no option here; give those of caucus node by their first names, such as dataDir`,
-      );
-    if (values.some((value) => typeof value === "object" || typeof value === "function"))
-      throw new CaucusError(
-        "invalid_argument",
-        `${field} must be an option of caucus node: a text, a number, a boolean or a list of texts`,
-      );
-    // The only list whose default is not empty.
-    const isNone = field === "dialects" && Array.isArray(given) && values.length === 0;
-    return (isNone ? ["none"] : values).map((value) => `--${optionName(field)}=${value}`);
-  });
+  return Object.entries(flags).flatMap(([field, given]: [string, unknown]) =>
+    [given ?? []].flat().map((value) => `--${optionName(field)}=${value}`),
+  );
 }
 
-function errorOf(what: string, exit: NodeExit): CaucusError {
+async function errorOf(what: string, exit: NodeExit): Promise<CaucusError> {
+  const { inCallersSpelling } = await import("./resolve-options.ts");
   const code = exit.code === EXIT_CODES.usage.code ? "invalid_argument" : "unavailable";
-  return new CaucusError(code, `${what}: ${exit.message}`, { cause: exit });
+  return new CaucusError(code, `${what}: ${inCallersSpelling(exit.message)}`, { cause: exit });
 }
 
 function reachable(url: string): string {

@@ -1,5 +1,5 @@
 /** A whole cluster on loopback, with free ports and temporary data. */
-import { CaucusError, OptionProblems } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import type { Client } from "@caucus/client";
 import {
   type ChildNode,
@@ -8,8 +8,19 @@ import {
   type NodeOwner,
   type StartNodeOptions,
 } from "./child-node.ts";
+import {
+  type ClusterCredentials,
+  createAdminToken,
+  createSecretFiles,
+} from "./cluster-credentials.ts";
 import { NodeHome, withDefaults } from "./start-node.ts";
-import { WAIT_TIMEOUT_MS, type WaitOptions, waitFor } from "./waiting.ts";
+import {
+  WAIT_TIMEOUT_MS,
+  type WaitOptions,
+  waitFor,
+  waitForStarts,
+  waitProblems,
+} from "./waiting.ts";
 
 const SIZE_MAX = 9;
 const OF_ONE_NODE = [
@@ -36,6 +47,8 @@ export interface StartClusterOptions
     WaitOptions {
   /** The number of members, from 1 to 9. Default 1. */
   readonly size?: number | undefined;
+  /** Creates a secret, so that all ports need TLS and a credential. Default false. */
+  readonly secure?: boolean | undefined;
 }
 
 export interface ChildCluster extends AsyncDisposable {
@@ -44,8 +57,10 @@ export interface ChildCluster extends AsyncDisposable {
   /** The URLs of our API and Consul's, and those of etcd's. */
   readonly endpoints: string[];
   readonly etcdEndpoints: string[];
-  /** A client of all nodes. With `secretFile`, it is root. */
+  /** A client of all nodes. With `secure` or `secretFile`, it is root. */
   readonly client: Client;
+  /** Only with `secure`; reading it throws otherwise. */
+  readonly credentials: ClusterCredentials;
   /** Waits until all running nodes are ready and follow one of them. A frozen minority is left out. */
   leader(options?: WaitOptions): Promise<ChildNode>;
   /** Kills the nodes, and removes their data. */
@@ -54,23 +69,27 @@ export interface ChildCluster extends AsyncDisposable {
 
 /** Resolves once all members are ready. Fails like `startNode`, or with `timeout`, and then leaves nothing behind. */
 export async function startCluster(options: StartClusterOptions = {}): Promise<ChildCluster> {
-  const { signal, size = 1, timeoutMs = WAIT_TIMEOUT_MS, ...common } = options;
-  const problems = new OptionProblems();
-  if (typeof options !== "object")
-    problems.add("the options", options, "an object such as { size: 3 }");
+  const problems = waitProblems(options);
+  const { secure, signal, size = 1, timeoutMs = WAIT_TIMEOUT_MS, ...flags } = options ?? {};
   if (!Number.isInteger(size) || size < 1 || size > SIZE_MAX)
     problems.add("size", size, `an integer from 1 to ${SIZE_MAX}`);
-  if (!(timeoutMs >= 0)) problems.add("timeoutMs", timeoutMs, "a number of at least 0");
-  for (const name of OF_ONE_NODE) {
-    const given = (common as StartNodeOptions)[name];
-    if (given !== undefined) problems.add(name, given, "left to the cluster (startNode takes it)");
-  }
+  if (typeof (secure ?? false) !== "boolean") problems.add("secure", secure, "true or false");
+  problems.refuse();
+  const { resolveOptions } = await import("./resolve-options.ts");
+  const given: StartNodeOptions = resolveOptions(flags, ["size", "secure", "timeoutMs", "signal"]);
+  for (const name of OF_ONE_NODE)
+    if (name in flags && given[name] !== undefined)
+      problems.add(name, given[name], "left to the cluster (startNode takes it)");
+  for (const name of ["secretFile", "tlsCertFile", "insecure"] as const)
+    if (secure && given[name]) problems.add(name, given[name], "left out with secure");
   problems.refuse();
   signal?.throwIfAborted();
   const home = new NodeHome();
   try {
     const startSeconds = process.uptime();
-    const nodes = await launchAll(home, size, common, { signal, timeoutMs });
+    const files = secure ? await createSecretFiles(home.folder()) : undefined;
+    const common = withDefaults(given, { secretFile: files?.secretFile });
+    const nodes = (await launchAll(home, size, common, { signal, timeoutMs })) as [ChildNode];
     const leftMs = Math.max(0, Math.ceil(timeoutMs - (process.uptime() - startSeconds) * 1_000));
     await Promise.all(nodes.map((node) => node.ready({ signal, timeoutMs: leftMs })));
     const endpoints = nodes.map(({ endpoint }) => endpoint);
@@ -78,16 +97,26 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<C
       await Promise.all(nodes.flatMap((node) => [node.kill(), node.stop()]));
       await home.stopped();
     };
-    return {
-      nodes: nodes as [ChildNode],
+    const credentials = files && { ...files, token: await createAdminToken(nodes, { signal }) };
+    const cluster: ChildCluster = {
+      nodes,
       endpoints,
       etcdEndpoints: nodes.flatMap(({ etcdEndpoint }) => etcdEndpoint ?? []),
       client: clientFor(endpoints, common),
+      get credentials(): ClusterCredentials {
+        if (credentials !== undefined) return credentials;
+        throw new CaucusError(
+          "invalid_argument",
+          "credentials needs startCluster({ secure: true })",
+        );
+      },
       leader: (waiting) =>
         waitFor<ChildNode>("there was no leader", () => leaderOf(nodes), waiting),
       stop,
       [Symbol.asyncDispose]: stop,
     };
+    // Spreading a cluster must not throw, and logging one must not show its token.
+    return Object.defineProperty(cluster, "credentials", { enumerable: false });
   } catch (thrown) {
     await home.stopped();
     throw thrown;
@@ -106,12 +135,7 @@ async function launchAll(
   const forming = size === 1 ? { bootstrap: true, gossipLookMs: 0 } : { join };
   const owner: NodeOwner = { spawned: (node) => home.spawned(node), stopped: async () => {} };
   const starts = all.map((options) => launchNode(withDefaults(options, forming), owner));
-  let missing: string | undefined = "not all nodes listen yet";
-  void Promise.allSettled(starts).then(() => {
-    missing = undefined;
-  });
-  await waitFor("the cluster was not ready", async () => missing, waiting);
-  return await Promise.all(starts);
+  return await waitForStarts("the cluster was not ready", starts, waiting);
 }
 
 async function leaderOf(nodes: readonly ChildNode[]): Promise<ChildNode | string> {

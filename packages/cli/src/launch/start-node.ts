@@ -3,23 +3,31 @@ import { PortBlock } from "@caucus/base/internal/ports";
 import { type ChildNode, launchNode, type NodeOwner, type StartNodeOptions } from "./child-node.ts";
 import { ScratchFolder } from "./scratch-folder.ts";
 import type { SpawnedNode } from "./spawn-node.ts";
+import { type WaitOptions, waitForStarts, waitProblems } from "./waiting.ts";
 
 /** The least that a node takes. A temporary one need not outlast a full disk. */
 const RESERVE_BYTES: number = 16 * 1_024 * 1_024;
 
 /**
  * Resolves once the node listens; `ready()` waits for its cluster. With `seed` and without `id` it is an
- * agent. If no option names a cluster, it makes one of its own.
+ * agent. If no option names a cluster, it makes one of its own. `timeoutMs` has no default here.
  * @throws CaucusError `invalid_argument` for a wrong option, or `unavailable` with the node's own error
  */
-export async function startNode(options: StartNodeOptions = {}): Promise<ChildNode> {
+export async function startNode(given: StartNodeOptions & WaitOptions = {}): Promise<ChildNode> {
+  waitProblems(given).refuse();
+  const { signal, timeoutMs = Infinity, ...flags } = given;
+  const { resolveOptions } = await import("./resolve-options.ts");
+  const options: StartNodeOptions = resolveOptions(flags, ["timeoutMs", "signal"]);
+  signal?.throwIfAborted();
   const { bootstrap, bootstrapExpect, join: others, seed } = options;
   const isAlone =
     !others?.length && !seed?.length && bootstrapExpect === undefined && bootstrap !== false;
   const alone = isAlone ? { id: 1, bootstrap: true, gossipLookMs: 0 } : {};
   const home = new NodeHome();
   try {
-    return await launchNode(await home.complete(withDefaults(options, alone)), home);
+    const start = launchNode(await home.complete(withDefaults(options, alone)), home);
+    await waitForStarts("the node has not started", [start], { signal, timeoutMs });
+    return await start;
   } catch (thrown) {
     await home.stopped();
     throw thrown;
@@ -35,7 +43,8 @@ export class NodeHome implements NodeOwner {
 
   /** Call this for one node after another. */
   async complete(given: StartNodeOptions): Promise<StartNodeOptions> {
-    const { apiAddr, dataDir, dnsRole, id, listen, rpcAddr, secretFile, storage } = given;
+    const { apiAddr, dataDir, id, listen, rpcAddr, secretFile, storage } = given;
+    const hasDnsRights = given.dnsRole || given.dnsTokenFile || given.dnsAnonymous;
     let options = given;
     if ((listen ?? apiAddr ?? rpcAddr) === undefined) {
       this.#ports ??= await PortBlock.claim();
@@ -43,15 +52,19 @@ export class NodeHome implements NodeOwner {
       options = withDefaults(options, {
         listen: `127.0.0.1:${port}`,
         etcdAddr: id === undefined ? undefined : `127.0.0.1:${port + 1}`,
-        dnsAddr: secretFile && !dnsRole ? undefined : `127.0.0.1:${port + 2}`,
+        dnsAddr: secretFile && !hasDnsRights ? undefined : `127.0.0.1:${port + 2}`,
       });
     }
     if (id === undefined || dataDir !== undefined || storage === "memory") return options;
-    this.#folder ??= new ScratchFolder("caucus-nodes-");
     return withDefaults(options, {
-      dataDir: join(this.#folder.path, `node-${id}`),
+      dataDir: join(this.folder(), `node-${id}`),
       diskReserveBytes: RESERVE_BYTES,
     });
+  }
+
+  folder(): string {
+    this.#folder ??= new ScratchFolder("caucus-nodes-");
+    return this.#folder.path;
   }
 
   spawned(node: SpawnedNode): void {

@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, OptionProblems } from "@caucus/base";
 import type { Client } from "@caucus/client";
 
 /** Taken now, because a test may fake the timers later. No test fakes `process.uptime`. */
@@ -26,9 +26,35 @@ export async function waitFor<Found>(
     signal?.throwIfAborted();
     const found = await look();
     if (typeof found !== "string") return found;
+    if (Number.isNaN(endSeconds)) waitProblems({ timeoutMs }).refuse();
     if (!(process.uptime() < endSeconds))
       throw new CaucusError("timeout", `${what} within ${timeoutMs} ms: ${found}`);
   }
+}
+
+/** Begins the list of problems of `startNode` or `startCluster`. */
+export function waitProblems(options: WaitOptions): OptionProblems {
+  const problems = new OptionProblems();
+  const { signal, timeoutMs = 0 } = options ?? {};
+  if (typeof options !== "object" || options === null)
+    problems.add("the options", options, "an object");
+  if (!(timeoutMs >= 0)) problems.add("timeoutMs", timeoutMs, "a number of at least 0");
+  if (signal && typeof signal.throwIfAborted !== "function")
+    problems.add("signal", signal, "an AbortSignal");
+  return problems;
+}
+
+export async function waitForStarts<Node>(
+  what: string,
+  starts: readonly Promise<Node>[],
+  waiting: WaitOptions,
+): Promise<Node[]> {
+  let missing: string | undefined = "not all nodes listen yet";
+  void Promise.allSettled(starts).then(() => {
+    missing = undefined;
+  });
+  await waitFor(what, async () => missing, waiting);
+  return await Promise.all(starts);
 }
 
 /** Undefined if all are ready. */
