@@ -26,6 +26,8 @@ export interface ChitchatOptions extends ChitchatRuleOptions {
   /** Nodes gossip only with nodes of the same cluster. Default "default-cluster". */
   readonly clusterId?: string | undefined;
   /** Where to listen, as `ip:port`. Default `127.0.0.1:0`, where the system chooses the port. */
+  readonly listen?: string | undefined;
+  /** Another name of `listen`. */
   readonly listenAddress?: string | undefined;
   /** Where other nodes reach this one. Default: the listen address. */
   readonly advertiseAddress?: string | undefined;
@@ -87,7 +89,8 @@ export function resolveChitchatOptions(options: ChitchatOptions): ChitchatSetup 
   const {
     nodeId,
     clusterId = "default-cluster",
-    listenAddress = "127.0.0.1:0",
+    listen: givenListen,
+    listenAddress = givenListen ?? "127.0.0.1:0",
     advertiseAddress,
     seeds = [],
     generationId = BigInt(Date.now()),
@@ -109,7 +112,10 @@ export function resolveChitchatOptions(options: ChitchatOptions): ChitchatSetup 
   if (typeof generationId !== "bigint" || generationId < 0n || generationId > U64_MAX) {
     problems.add("generationId", generationId, "a bigint from 0 to 2^64 - 1");
   }
-  const listen = readAddress("listenAddress", listenAddress, problems);
+  const listenName = givenListen === undefined ? "listenAddress" : "listen";
+  if (givenListen !== undefined && givenListen !== listenAddress)
+    problems.add("listenAddress", listenAddress, "left out with listen");
+  const listen = readAddress(listenName, listenAddress, problems);
   const advertise =
     advertiseAddress === undefined
       ? undefined
@@ -118,7 +124,7 @@ export function resolveChitchatOptions(options: ChitchatOptions): ChitchatSetup 
     problems.add("advertiseAddress", advertiseAddress, "an address with a port above 0");
   if (advertise === undefined && (listen.host === "0.0.0.0" || listen.host === "::")) {
     const allowed = "an address that others can send to, unless advertiseAddress is set";
-    problems.add("listenAddress", listenAddress, allowed);
+    problems.add(listenName, listenAddress, allowed);
   }
   const config = resolveChitchatConfig(rules, problems);
   const seal = sealOptions && resolveSealConfig(sealOptions, problems);

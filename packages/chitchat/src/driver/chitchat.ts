@@ -340,6 +340,11 @@ export class Chitchat {
     await this.#port.close();
   }
 
+  /** `await using` leaves the cluster. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.leave();
+  }
+
   /** Call this when a datagram has arrived. */
   receive(datagram: Uint8Array, from: SocketAddress): void {
     this.#counts.datagramsReceived++;
