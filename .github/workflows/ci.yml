@@ -40,3 +40,18 @@ jobs:
           init-shell: none
       - run: git config --global --add safe.directory '*'
       - run: bash .ci/run ${{ matrix.stage }}
+
+  # The archive freezes its libraries, so its users get a fix only with a new release.
+  advisories:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    container: node:24-bookworm
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: npm audit --package-lock-only --omit dev --workspace packages
+      # The dashboard's bundle holds its devDependencies.
+      - if: ${{ !cancelled() }}
+        run: npm audit --package-lock-only --include dev --workspace packages/dashboard
