@@ -33,7 +33,6 @@ import { benchLarge } from "./lived/large-bench.ts";
 import { benchMove } from "./lived/move-bench.ts";
 import { benchOld } from "./lived/old-bench.ts";
 import { benchOverload } from "./overload-bench.ts";
-import { fillPage } from "./performance-page.ts";
 import { benchCommit, benchFloor, benchProduct } from "./product/product-bench.ts";
 import { printMedians } from "./product/runs.ts";
 import { benchScale } from "./product/scale-bench.ts";
@@ -42,6 +41,7 @@ import { benchRegistry } from "./registry/registry-bench.ts";
 import { benchRegistryScale } from "./registry/scale-bench.ts";
 import { benchAgentWaits } from "./registry/waits-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
+import { recordResults } from "./results/record-results.ts";
 import { benchAcls } from "./secured/acl-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
 import { benchApply } from "./state/apply-bench.ts";
@@ -51,7 +51,7 @@ import { benchStream } from "./stream-bench.ts";
 import { benchWatches } from "./watch-bench.ts";
 
 /** Benchmarks that take their own arguments. */
-const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
+const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unknown>>> = {
   acls: benchAcls,
   "agent-waits": benchAgentWaits,
   attacks: benchAttacks,
@@ -73,7 +73,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   lists: benchLists,
   medians: printMedians,
   old: benchOld,
-  page: fillPage,
+  record: recordResults,
   registry: benchRegistry,
   "registry-scale": benchRegistryScale,
   rest: benchRest,

@@ -43,6 +43,8 @@ export const PAGES: Programs = new Map<string, readonly string[]>([
   ["docs/reference/commands.md", ["packages/cli/dist/reference/print-page.js", "commands"]],
   ["docs/reference/memory-sizes.md", ["packages/cli/dist/reference/print-page.js", "memory"]],
   ["docs/reference/routes.md", ["packages/cli/dist/reference/print-page.js", "routes"]],
+  ["docs/performance.md", ["bench/dist/src/results/print-results.js"]],
+  ["docs/performance.svg", ["bench/dist/src/results/print-results.js", "chart"]],
   ...DEPLOYMENT.map((path) => [path, ["deploy/dist/src/print-file.js", path]] as const),
 ]);
 

@@ -114,16 +114,19 @@ export function readRows<Row extends string>(all: readonly Row[], given?: string
   throw usageError(`--rows must be some of ${all.join(",")}, not "${unknown}"`);
 }
 
+/** By the title of a row: for each system, the figure of each run, or NaN if that has failed. */
+export type Comparison = Readonly<Record<string, number[][]>>;
+
 export async function compareFresh(
   title: string,
   options: RunOptions,
   run: (turn: Turn) => Promise<void>,
-): Promise<void> {
+): Promise<Comparison> {
   const runs = readCount("--runs", options.runs, 100);
   const flags = (["storage", "memory-mb"] as const).flatMap((name) =>
     options[name] === undefined ? [] : [`--${name}`, options[name]],
   );
-  const compare = async (...others: readonly (readonly [string, Start])[]): Promise<void> => {
+  const compare = async (...others: readonly (readonly [string, Start])[]): Promise<Comparison> => {
     const own: Start = (size) => startCaucus(ownName(), undefined, [], size, flags);
     const sides = [[ownName(), own] as const, ...others].map(([name, start]) => ({
       name,
@@ -133,7 +136,7 @@ export async function compareFresh(
       for (const { turns } of at % 2 === 0 ? sides : sides.toReversed())
         await run(turns[at] as Turn);
     }
-    printSides(title, sides);
+    return printSides(title, sides);
   };
   const { build } = options;
   if (build !== undefined) {
@@ -146,7 +149,8 @@ export async function compareFresh(
   return compare([`etcd ${version}`, (size) => startEtcd("etcd", size)]);
 }
 
-function printSides(title: string, sides: readonly { name: string; turns: Turn[] }[]): void {
+function printSides(title: string, sides: readonly { name: string; turns: Turn[] }[]): Comparison {
+  const comparison: Record<string, number[][]> = {};
   const short = (value: number): string => value.toFixed(value < 10 ? 2 : value < 100 ? 1 : 0);
   const titles = sides.flatMap(({ turns }) => turns.flatMap(({ figures }) => [...figures.keys()]));
   const rows = [...new Set(titles)].map((row) => {
@@ -155,7 +159,8 @@ function printSides(title: string, sides: readonly { name: string; turns: Turn[]
     );
     const all = (field: Exclude<keyof Figure, "failure">): number[][] =>
       sides.map(({ turns }) => turns.map(({ figures }) => figures.get(row)?.[field] ?? Number.NaN));
-    const [own = [], other] = all("value");
+    comparison[row] = all("value");
+    const [own = [], other] = comparison[row];
     const ratios = own.map((value, at) => value / (other?.[at] ?? Number.NaN));
     const used = [all("nodesMs"), all("clientMs")].map((each) => each.map(medianOf));
     return [
@@ -173,4 +178,5 @@ function printSides(title: string, sides: readonly { name: string; turns: Turn[]
   const names = sides.map(({ name }) => name);
   printTable([title, ...names, "ratio (each run)", "CPU ms of nodes", "of the client"], rows);
   console.log();
+  return comparison;
 }

@@ -11,7 +11,7 @@ import { quiet } from "../product/rounds.ts";
 import type { System } from "../product/system.ts";
 import { BulkReader } from "./bulk-reader.ts";
 import { Fields, revisionOf } from "./fields.ts";
-import { compareFresh, RUN_OPTIONS, readRows, type Turn } from "./fresh-runs.ts";
+import { type Comparison, compareFresh, RUN_OPTIONS, readRows, type Turn } from "./fresh-runs.ts";
 import { KvClient } from "./kv-client.ts";
 import { portOf } from "./lists-bench.ts";
 import { Pods, StoredPods } from "./pods.ts";
@@ -76,7 +76,7 @@ const ROWS = {
 } as const;
 type Row = keyof typeof ROWS;
 
-export async function benchHeavy(args: readonly string[]): Promise<void> {
+export async function benchHeavy(args: readonly string[]): Promise<Comparison> {
   const text = { type: "string" } as const;
   const options = { rows: text, storage: text, "memory-mb": text, ...RUN_OPTIONS };
   const { values } = parseArgs({ args: [...args], options });
@@ -85,7 +85,7 @@ export async function benchHeavy(args: readonly string[]): Promise<void> {
     { pods: new Pods(KEYS, 2_000), rows: rows.filter((row) => row !== "replay") },
     { pods: new Pods(KEYS), rows: rows.filter((row) => row === "replay") },
   ].filter((store) => store.rows.length > 0);
-  await compareFresh("one node, 100,000 values of 2,000 bytes", values, async (turn) => {
+  return compareFresh("one node, 100,000 values of 2,000 bytes", values, async (turn) => {
     const [peaks, quietsMs]: [number[], number[]] = [[], []];
     for (const store of stores) {
       await turn.withSystem(1, async (system) => {

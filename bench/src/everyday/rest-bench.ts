@@ -9,13 +9,19 @@ import { readCount } from "../product/product-options.ts";
 import { textOf } from "../product/rounds.ts";
 import type { System, SystemNode } from "../product/system.ts";
 import { Fields, revisionOf } from "./fields.ts";
-import { compareFresh, processorMsOf, RUN_OPTIONS, readRows } from "./fresh-runs.ts";
+import {
+  type Comparison,
+  compareFresh,
+  processorMsOf,
+  RUN_OPTIONS,
+  readRows,
+} from "./fresh-runs.ts";
 
 const REST_MS = 5_000;
 const FIRST_PUTS = 1_500;
-const LOAD = { puts: 30_000, connections: 64 } as const;
+const LOAD = { puts: 30_000, gets: 60_000, connections: 64 } as const;
 
-export async function benchRest(args: readonly string[]): Promise<void> {
+export async function benchRest(args: readonly string[]): Promise<Comparison> {
   const { values } = parseArgs({
     args: [...args],
     options: {
@@ -26,7 +32,7 @@ export async function benchRest(args: readonly string[]): Promise<void> {
   });
   const rows = readRows(["rest", "puts", "load"], values.rows);
   const settleMs = 1_000 * readCount("--settle", values.settle, 3_600);
-  await compareFresh("three nodes", values, (turn) =>
+  return compareFresh("three nodes", values, (turn) =>
     turn.withSystem(3, async (system) => {
       if (rows.includes("rest")) {
         await sleep(system.isCompiled === true ? settleMs / 5 : settleMs);
@@ -37,35 +43,62 @@ export async function benchRest(args: readonly string[]): Promise<void> {
         turn.note("memory of the largest node at rest, MB", megabytesOf(system));
       }
       if (rows.includes("puts")) {
-        await turn.measure(system, "one client's first 1,500 puts, ms each", () =>
-          put(system, FIRST_PUTS, 1),
+        await turn.measure(
+          system,
+          "one client's first 1,500 puts, ms each",
+          async () => (await put(system, FIRST_PUTS, 1)) / FIRST_PUTS,
         );
       }
       if (rows.includes("load")) {
-        await put(system, LOAD.puts, LOAD.connections);
+        await turn.measure(system, "30,000 puts on 64 connections, ms", () =>
+          put(system, LOAD.puts, LOAD.connections),
+        );
         turn.note("memory of the largest node under load, MB", megabytesOf(system));
+        await turn.measure(system, "60,000 linearizable gets on 64 connections, ms", () =>
+          get(system),
+        );
       }
     }),
   );
 }
 
-/** The first connection is to the leader. Returns the whole time divided by the puts, in ms. */
-async function put({ nodes }: System, puts: number, connections: number): Promise<number> {
-  const [value, answer, revisions] = [textOf(100), new Fields(), new Set<number>()];
+async function put(system: System, puts: number, connections: number): Promise<number> {
+  const revisions = new Set<number>();
+  const ms = await call(system, "Put", puts, connections, (answer) =>
+    revisions.add(revisionOf(answer)),
+  );
+  assert(revisions.size === puts, "two puts have the same revision");
+  return ms;
+}
+
+function get(system: System): Promise<number> {
+  return call(system, "Range", LOAD.gets, LOAD.connections, (answer) =>
+    assert(answer.number(4) === 1, "a get has not found its key"),
+  );
+}
+
+/** The first connection is to the leader. Returns the whole time, in ms. */
+async function call(
+  { nodes }: System,
+  method: "Put" | "Range",
+  calls: number,
+  connections: number,
+  check: (answer: Fields) => void,
+): Promise<number> {
+  const [value, answer] = [method === "Put" ? textOf(100) : undefined, new Fields()];
   let next = 0;
   const loop = async (_: unknown, place: number): Promise<void> => {
     const { etcdPort = 0, host } = nodes[place % nodes.length] as SystemNode;
-    const connection = new Connection({ host, port: etcdPort }, "/etcdserverpb.KV/Put");
-    while (next < puts) {
+    const connection = new Connection({ host, port: etcdPort }, `/etcdserverpb.KV/${method}`);
+    while (next < calls) {
       await connection.call(message(`key-${next++ % 1_000}`, value));
-      revisions.add(revisionOf(answer.read(connection.answer as Buffer)));
+      check(answer.read(connection.answer as Buffer));
     }
     connection.socket.destroy();
   };
   const beganMs = performance.now();
   await Promise.all(Array.from({ length: connections }, loop));
-  assert(revisions.size === puts, "two puts have the same revision");
-  return (performance.now() - beganMs) / puts;
+  return performance.now() - beganMs;
 }
 
 function megabytesOf({ nodes }: System): number {

@@ -11,7 +11,7 @@ import { WatchCrowd } from "./watch-crowd.ts";
 
 const VALUE: string = "v".repeat(100);
 
-export function benchCrowded(args: readonly string[]): Promise<void> {
+export function benchCrowded(args: readonly string[]): Promise<unknown> {
   return compareSized(args, ["watches", "lease", "events"], async (run) => {
     await run.withNode(["watches"], (system) => manyWatches(run, system));
     await run.withNode(["lease"], (system) => largeLease(run, system));

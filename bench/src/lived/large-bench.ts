@@ -1,5 +1,6 @@
 /** `npm run bench large`: what an operator does with a node that holds gigabytes. */
 import assert from "node:assert/strict";
+import type { Comparison } from "../everyday/fresh-runs.ts";
 import { KvClient } from "../everyday/kv-client.ts";
 import { grouped, portOf } from "../everyday/lists-bench.ts";
 import { diskMegabytes, peakMegabytes, writtenMegabytes } from "../process-usage.ts";
@@ -13,15 +14,28 @@ const OWN_ROWS = ["fill", "restart", "save", "delete"] as const;
 const COPY_ROWS = ["join", "restore"] as const;
 type Run = SizedRun<(typeof OWN_ROWS | typeof COPY_ROWS)[number]>;
 
-export function benchLarge(args: readonly string[]): Promise<void> {
-  return compareSized(["--runs=1", ...args], [...OWN_ROWS, ...COPY_ROWS], async (run) => {
-    await run.withNode(OWN_ROWS, (system) => operate(run, system));
-    await run.withNode(COPY_ROWS, (system) => copy(run, system));
-  });
+export function benchLarge(args: readonly string[]): Promise<Comparison> {
+  const isRandom = args.includes("--random");
+  return compareSized(
+    ["--runs=1", ...args.filter((word) => word !== "--random")],
+    [...OWN_ROWS, ...COPY_ROWS],
+    async (run) => {
+      await run.withNode(OWN_ROWS, (system) => operate(run, system, isRandom));
+      await run.withNode(COPY_ROWS, (system) => copy(run, system, isRandom));
+    },
+  );
 }
 
-async function operate({ turn, sized, wants }: Run, system: System): Promise<void> {
-  const [store, port, node] = [new LargeStore(sized(1_000_000)), portOf(system), system.nodes[0]];
+async function operate(
+  { turn, sized, wants }: Run,
+  system: System,
+  isRandom: boolean,
+): Promise<void> {
+  const [store, port, node] = [
+    new LargeStore(sized(1_000_000), isRandom),
+    portOf(system),
+    system.nodes[0],
+  ];
   assert.ok(node?.dataDirectory !== undefined);
   const writtenBefore = writtenMegabytes(node.pid);
   const title = `fill ${grouped(store.keys)} values, 100 in a transaction, ms`;
@@ -48,8 +62,8 @@ async function operate({ turn, sized, wants }: Run, system: System): Promise<voi
   assert.equal(await count(client, HALVES[1]), store.keys / 2);
 }
 
-async function copy({ turn, sized, wants }: Run, system: System): Promise<void> {
-  const [store, port] = [new LargeStore(sized(300_000)), portOf(system)];
+async function copy({ turn, sized, wants }: Run, system: System, isRandom: boolean): Promise<void> {
+  const [store, port] = [new LargeStore(sized(300_000), isRandom), portOf(system)];
   const values = `${grouped(store.keys)} values`;
   await store.fill(port);
   if (wants("join")) {

@@ -18,21 +18,26 @@ const CATCH_UP_TIMEOUT_MS = 3_600_000;
 export class LargeStore {
   readonly keys: number;
   #revisionAt: (at: number) => number = () => 0;
+  readonly #randomBytes: number;
 
-  constructor(keys: number) {
+  /** Unless `isRandom`, two thirds of each value are zeros. */
+  constructor(keys: number, isRandom = false) {
+    this.#randomBytes = isRandom ? VALUE_BYTES : Math.round(VALUE_BYTES / 3);
     this.keys = keys;
   }
 
   async fill(port: number): Promise<void> {
     using client = new KvClient(port);
-    this.#revisionAt = await fill(client, this.keys, (at) => message(keyAt(at), valueAt(at)));
+    this.#revisionAt = await fill(client, this.keys, (at) =>
+      message(keyAt(at), valueAt(at, this.#randomBytes)),
+    );
   }
 
   async check(port: number): Promise<void> {
     using client = new KvClient(port);
     for (let sample = 0; sample < SAMPLES; sample++) {
       const at = Math.round((sample * (this.keys - 1)) / (SAMPLES - 1));
-      const [key, value] = [keyAt(at), valueAt(at).toString("latin1")];
+      const [key, value] = [keyAt(at), valueAt(at, this.#randomBytes).toString("latin1")];
       checkPairs(await list(client, key, 0, true), [
         { key, value, revision: this.#revisionAt(at) },
       ]);
@@ -45,8 +50,8 @@ function keyAt(at: number): string {
   return numbered(HALVES[at % 2] as string, at);
 }
 
-function valueAt(at: number): Buffer {
-  const random = createHash("shake128", { outputLength: Math.round(VALUE_BYTES / 3) });
+function valueAt(at: number, randomBytes: number): Buffer {
+  const random = createHash("shake128", { outputLength: randomBytes });
   return Buffer.concat([random.update(`${at}`).digest()], VALUE_BYTES);
 }
 

@@ -32,7 +32,7 @@ const REPEATS = 300;
 const VALUE: string = "v".repeat(100);
 const LEASE = 0x694d_7a01;
 
-export function benchOld(args: readonly string[]): Promise<void> {
+export function benchOld(args: readonly string[]): Promise<unknown> {
   return compareSized(args, ROWS, async (run) => {
     await run.withNode(["watch", "versions"], (system) => longHistory(run, system, false));
     await run.withNode(["prefixes"], (system) => longHistory(run, system, true));

@@ -1,5 +1,11 @@
 import { parseArgs } from "node:util";
-import { compareFresh, RUN_OPTIONS, readRows, type Turn } from "../everyday/fresh-runs.ts";
+import {
+  type Comparison,
+  compareFresh,
+  RUN_OPTIONS,
+  readRows,
+  type Turn,
+} from "../everyday/fresh-runs.ts";
 import { usageError } from "../product/product-options.ts";
 import type { System } from "../product/system.ts";
 
@@ -32,12 +38,12 @@ export async function compareSized<const Row extends string>(
   args: readonly string[],
   all: readonly Row[],
   body: (run: SizedRun<Row>) => Promise<void>,
-): Promise<void> {
+): Promise<Comparison> {
   const options = { rows: { type: "string" }, ...SIZE_OPTIONS, ...RUN_OPTIONS } as const;
   const { values } = parseArgs({ args: [...args], options });
   const [sized, wanted] = [readSize(values), readRows(all, values.rows)];
   const wants = (row: Row): boolean => wanted.includes(row);
-  await compareFresh(`one node, ${values.storage}`, values, (turn) =>
+  return compareFresh(`one node, ${values.storage}`, values, (turn) =>
     body({
       turn,
       sized,

@@ -7,24 +7,23 @@ import { join, resolve } from "node:path";
  * Calls `body` with the folder of another build. `build` is that folder, or a commit, which is then
  * checked out and built in a temporary folder.
  */
-export async function withBuild(
+export function withBuild<Result>(
   build: string,
-  body: (checkout: string) => Promise<void>,
-): Promise<void> {
-  if (existsSync(build)) await body(resolve(build));
-  else await withCommit(build, body);
+  body: (checkout: string) => Promise<Result>,
+): Promise<Result> {
+  return existsSync(build) ? body(resolve(build)) : withCommit(build, body);
 }
 
-async function withCommit(
+async function withCommit<Result>(
   commit: string,
-  body: (checkout: string) => Promise<void>,
-): Promise<void> {
+  body: (checkout: string) => Promise<Result>,
+): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), "caucus-commit-"));
   const checkout = join(folder, "checkout");
   run(process.cwd(), "git", "worktree", "add", "--detach", checkout, commit);
   try {
     run(checkout, "npm", "run", "build");
-    await body(checkout);
+    return await body(checkout);
   } finally {
     run(process.cwd(), "git", "worktree", "remove", "--force", checkout);
     rmSync(folder, { recursive: true, force: true });

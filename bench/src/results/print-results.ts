@@ -1,0 +1,31 @@
+/** Prints the chart, or docs/performance.md with a new table between its two marks. */
+import { readFileSync } from "node:fs";
+import { medianOf } from "../median.ts";
+import { ratioChart } from "./ratio-chart.ts";
+import { GROUPS, type Results, readResults, rounded, rowsOf } from "./results.ts";
+
+const PAGE = new URL("../../../../docs/performance.md", import.meta.url);
+const GENERATED = /(?<=<!-- generated from bench\/results\.json -->\n).*?(?=<!-- end -->)/s;
+
+function pageOf(results: Results): string {
+  const rows = GROUPS.flatMap((group) => [
+    `| **${group.title}** | | | | |`,
+    ...rowsOf(results, group).map(({ figures, name, ratios }) => {
+      const each = ratios.length === 1 ? "one run" : ratios.map(rounded).join(", ");
+      return `| ${[name, ...figures, rounded(medianOf(ratios)), each].join(" | ")} |`;
+    }),
+  ]);
+  const table = `
+| | ${results.systems.join(" | ")} | ratio | in each run |
+|---|---|---|---|---|
+${rows.join("\n")}
+
+Measured with Node.js ${results.node}, on ${results.machine}.
+
+`;
+  const page = readFileSync(PAGE, "utf8");
+  if (!GENERATED.test(page)) throw new Error("docs/performance.md lacks the marks of its table");
+  return page.replace(GENERATED, () => table);
+}
+
+process.stdout.write((process.argv[2] === "chart" ? ratioChart : pageOf)(readResults()));

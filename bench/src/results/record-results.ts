@@ -1,0 +1,37 @@
+import { writeFileSync } from "node:fs";
+import { availableParallelism, cpus } from "node:os";
+import { parseArgs } from "node:util";
+import { etcdVersion } from "@caucus/base/testing";
+import type { Comparison } from "../everyday/fresh-runs.ts";
+import { benchHeavy } from "../everyday/heavy-bench.ts";
+import { benchRest } from "../everyday/rest-bench.ts";
+import { benchLarge } from "../lived/large-bench.ts";
+import { ownName } from "../product/caucus-system.ts";
+import { usageError } from "../product/product-options.ts";
+import { GROUPS, RESULTS_FILE, type Results } from "./results.ts";
+
+const BENCHES = { heavy: benchHeavy, large: benchLarge, rest: benchRest } as const;
+
+/** `npm run bench record` replaces all results at once, so that they are of one machine and one build. */
+export async function recordResults(args: readonly string[]): Promise<void> {
+  parseArgs({ args: [...args] });
+  const etcd = await etcdVersion();
+  if (etcd === undefined) throw usageError("the results are ratios, so etcd must be on the PATH");
+  const benches: Record<string, Comparison> = {};
+  for (const { command } of GROUPS) {
+    const [name, ...options] = command.split(" ");
+    benches[command] = await BENCHES[name as keyof typeof BENCHES](options);
+    if (Object.values(benches[command]).flat(2).some(Number.isNaN))
+      throw new Error(`a row of "${command}" has failed, so nothing is recorded`);
+  }
+  const results: Results = {
+    machine: `${availableParallelism()} cores of ${cpus()[0]?.model}`,
+    node: process.versions.node,
+    systems: [ownName(), `etcd ${etcd}`],
+    benches,
+  };
+  const shorten = (_: string, value: unknown): unknown =>
+    typeof value === "number" ? Number(value.toPrecision(4)) : value;
+  writeFileSync(RESULTS_FILE, JSON.stringify(results, shorten, 2));
+  console.log("wrote bench/results.json; npm run fix puts it into docs/performance.md");
+}

@@ -1,0 +1,98 @@
+/** The one set of results from which docs/performance.md and its chart are generated. */
+import { readFileSync } from "node:fs";
+import { medianOf } from "../median.ts";
+
+export const RESULTS_FILE: URL = new URL("../../../results.json", import.meta.url);
+
+export interface Results {
+  readonly machine: string;
+  readonly node: string;
+  /** Their names and versions, Caucus first. */
+  readonly systems: readonly string[];
+  /** By the arguments of `npm run bench`, and then by row: for each system, the figure of each run. */
+  readonly benches: Readonly<Record<string, Readonly<Record<string, readonly number[][]>>>>;
+}
+
+type Unit = "ms" | "s" | "MB";
+
+interface Group {
+  readonly title: string;
+  readonly command: string;
+  /** The row's name on the page, its unit there, and how its name begins in the bench. */
+  readonly rows: readonly (readonly [string, Unit, string])[];
+}
+
+/** Every row is a cost, so that all ratios point the same way. */
+export const GROUPS: readonly Group[] = [
+  {
+    title: "A million values, a third of each random",
+    command: "large --rows fill,restart,delete",
+    rows: [
+      ["peak memory", "MB", "peak memory, MB"],
+      ["disk", "MB", "disk used"],
+      ["restart after kill -9", "s", "restart after"],
+      ["deleting half of them", "s", "delete half"],
+    ],
+  },
+  {
+    title: "A million values that don't compress",
+    command: "large --rows fill,restart --random",
+    rows: [
+      ["peak memory", "MB", "peak memory, MB"],
+      ["disk", "MB", "disk used"],
+    ],
+  },
+  {
+    title: "Heavy reads of 100,000 values",
+    command: "heavy --rows lists,backup",
+    rows: [
+      ["600 lists of 500 keys", "s", "600 lists"],
+      ["a put during those lists, median", "ms", "the bystander beside `lists`, median"],
+      ["a put during those lists, p99", "ms", "the bystander beside `lists`, p99"],
+      ["a backup", "s", "a backup"],
+    ],
+  },
+  {
+    title: "Three new members, small values",
+    command: "rest",
+    rows: [
+      ["a put of a single client", "ms", "one client's first"],
+      ["30,000 puts of 64 clients", "s", "30,000 puts"],
+      ["60,000 gets of 64 clients", "s", "60,000 linearizable gets"],
+      ["memory of a member at rest", "MB", "memory of the largest node at rest"],
+    ],
+  },
+];
+
+export interface ResultRow {
+  readonly name: string;
+  /** The median of each system, with its unit. */
+  readonly figures: readonly string[];
+  /** Caucus's cost divided by the other system's, in each run. */
+  readonly ratios: readonly number[];
+}
+
+export function readResults(): Results {
+  return JSON.parse(readFileSync(RESULTS_FILE, "utf8"));
+}
+
+export function rowsOf({ benches }: Results, { command, rows }: Group): ResultRow[] {
+  return rows.map(([name, unit, start]) => {
+    const [own, other] =
+      Object.entries(benches[command] ?? {}).find(([row]) => row.startsWith(start))?.[1] ?? [];
+    if (own === undefined || other === undefined)
+      throw new Error(`the results lack "${start}" of ${command}; run: npm run bench record`);
+    return {
+      name,
+      figures: [own, other].map(
+        (runs) => `${rounded(medianOf(runs) / (unit === "s" ? 1_000 : 1))} ${unit}`,
+      ),
+      ratios: own.map((value, run) => value / Number(other[run])),
+    };
+  });
+}
+
+/** Runs differ too much for a third digit. */
+export function rounded(value: number): string {
+  return value.toLocaleString("en", { minimumSignificantDigits: 2, maximumSignificantDigits: 2 });
+}
