@@ -39,7 +39,7 @@ export function node(cwd: string, ...args: string[]): Promise<string> {
 
 /** Replaces both ports in one pass, because the first new one may contain the second old one. */
 export function counterAt(port: number): string {
-  return exampleOf("docs/guides/raft-in-your-application.md").replace(
+  return exampleOf("packages/raft/guide.md").replace(
     /\b[78]000\b/g,
     (old) => `${old === "7000" ? port : port + 3}`,
   );
