@@ -149,7 +149,7 @@ export class IncomingStream {
       };
     }
     if (identity.cluster === undefined)
-      return { reason: "NO_CLUSTER", message: "this node belongs to no cluster yet" };
+      return { reason: "NO_CLUSTER", message: "the peer belongs to no cluster yet" };
     if (this.#context.peerHandler() === undefined) return NOT_RUNNING;
     if (hello.cluster !== identity.cluster) {
       const message = `this node belongs to cluster ${identity.cluster}, not ${shown(hello.cluster)}`;
