@@ -1,5 +1,6 @@
 /** Real members and agents, after more nodes have come and gone than a table of gossip holds. */
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { scaled } from "@caucus/base/testing/internal";
@@ -45,10 +46,19 @@ test("G34: a cluster of 0.5.0 whose tables are full recovers by a rolling upgrad
     const early = await startAgent(t, cluster, "early", before);
     await registerChecked(early);
     await comeAndGo(cluster);
-    const late = await startAgent(t, cluster, LATE, NOW);
+    // A visitor that a busy member has missed leaves a gap, into which the late agent would fit.
     for (const node of cluster.nodes) {
-      await eventually("a refusal", async () => (await metric(node, "nodes_refused_total")) > 0);
+      const refused = await metric(node, "nodes_refused_total");
+      await eventually(
+        "a refusal",
+        async () => {
+          await visit(node, NAME_BYTES);
+          return (await metric(node, "nodes_refused_total")) > refused;
+        },
+        180_000,
+      );
     }
+    const late = await startAgent(t, cluster, LATE, NOW);
     assert.equal(await write(late), 503);
     for (const label of [1, 2, 3]) await replace(cluster, label, NOW);
     await eventually(
@@ -68,35 +78,34 @@ test("G34: a cluster of 0.5.0 whose tables are full recovers by a rolling upgrad
  * fewer nodes with longer names take as many bytes, and the last 24 fill the gap that these leave.
  */
 async function comeAndGo({ nodes }: ProcessCluster): Promise<void> {
-  const seeds = nodes.slice(0, 1).map(({ apiAddress }) => apiAddress);
   const batches = scaled(130, 13);
   const nameBytes = Math.ceil((130 / batches) * (ENTRY_BYTES + NAME_BYTES)) - ENTRY_BYTES;
-  let count = 0;
-  const visit = async (bytes: number): Promise<void> => {
-    const gossip = await startGossip(
-      // One seed and small tables keep the visitors cheap.
-      {
-        listenAddress: "127.0.0.1:0",
-        seeds,
-        digestBytesMax: 2_000,
-        nodeName: String(count++).padEnd(bytes, "v"),
-      },
-      { apiAddress: "127.0.0.1:10001", version: OLD.version, raft: undefined },
-    );
-    try {
-      await eventually("a seed answers", () => gossip.service.members().length > 1);
-    } finally {
-      await gossip.leave();
-    }
-  };
   for (let batch = 0; batch < batches + 4; batch++) {
     const bytes = batch < batches ? nameBytes : NAME_BYTES;
-    await Promise.all(Array.from({ length: 6 }, () => visit(bytes)));
+    await Promise.all(Array.from({ length: 6 }, () => visit(nodes[0] as Endpoint, bytes)));
   }
   for (const node of nodes) {
     await eventually("the table is full", async () =>
       assert.ok((await metric(node, "dead_nodes")) > 0.95 * 6 * batches),
     );
+  }
+}
+
+async function visit({ apiAddress }: Endpoint, bytes: number): Promise<void> {
+  const gossip = await startGossip(
+    // One seed and small tables keep the visitors cheap.
+    {
+      listenAddress: "127.0.0.1:0",
+      seeds: [apiAddress],
+      digestBytesMax: 2_000,
+      nodeName: randomUUID().padEnd(bytes, "v"),
+    },
+    { apiAddress: "127.0.0.1:10001", version: OLD.version, raft: undefined },
+  );
+  try {
+    await eventually("a seed answers", () => gossip.service.members().length > 1);
+  } finally {
+    await gossip.leave();
   }
 }
 
