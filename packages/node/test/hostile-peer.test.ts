@@ -135,6 +135,21 @@ test("T25: a stranger is not heard by members that have a leader", async () => {
         const refusal = (): string => transport.peerStatus(key)?.refusal ?? "none";
         await until(() => /does not belong to a member of this cluster/.test(refusal()), refusal);
       }
+      // Raft acts on the mere header of a snapshot whose index is committed, and that needs no handshake.
+      for (const [at, { cluster = "", member }] of identities.entries()) {
+        const { service } = nodes[at] as TestNode;
+        const meta = {
+          index: 1,
+          term: 1,
+          configuration: service.status().configuration,
+          configurationIndex: 1,
+        };
+        const header = { cluster, from: STRANGER.key, to: member.key, term: 1_000, meta };
+        await new Promise((resolve) => {
+          transport.sendSnapshot(header, { meta, next: () => undefined, close: () => {} }, resolve);
+        });
+        assert.ok(service.status().term < 1_000, "a stranger's snapshot has raised the term");
+      }
     } finally {
       transport.close();
     }

@@ -78,13 +78,23 @@ class SnapshotReception {
     const header = decodeSnapshotHeader(bytes);
     const refusal = this.#context.guard.refusal(this.#call, "the snapshot", header.from);
     if (refusal !== undefined) throw refusal;
-    const { member, cluster } = this.#context.identify();
+    const { member, members, cluster } = this.#context.identify();
     if (header.cluster !== cluster || header.to !== member.key) {
       const message = `this node is member ${member.key} of cluster ${cluster ?? "none"}`;
       this.#answer({ delivered: false, message });
       return;
     }
     const handler = this.#context.peerHandler();
+    // T25: even a header can raise the term. A leader that this node does not know has made a handshake.
+    const { registry } = this.#context;
+    const isKnown =
+      (registry.configuredAddressOf(header.from) ?? registry.addressOf(header.from)) !== undefined;
+    if (!isKnown && members.length > 0) {
+      const message = `key ${header.from} does not belong to a member of this cluster`;
+      handler?.refused?.(header.from, message);
+      this.#answer({ delivered: false, message });
+      return;
+    }
     const receiver = handler?.receiveSnapshot(header);
     if (handler === undefined || receiver === undefined) {
       this.#answer({ delivered: false, message: "this node does not need a snapshot now" });
