@@ -25,7 +25,7 @@ const FORMS: Readonly<Record<string, readonly string[]>> = {
   "kv history": ["a"],
   "kv changes": ["b"],
   "kv diff": ["b --since 1"],
-  "kv revert": ["b --to 1 --yes"],
+  "kv revert": ["c --to 1 --yes"],
   "kv txn": ['{"success":[{"op":"delete","key":"a"}]}'],
   "kv compact": ["1"],
   "kv retention": ["", "--bytes-max 1"],
@@ -79,7 +79,7 @@ function withRecorder(
   body: (run: Run, commands: readonly CommandHelp[]) => Promise<void>,
 ): Promise<void> {
   return withClient(async (client, endpoint) => {
-    for (const key of ["a", "b", "a"]) await client.write(key, "1");
+    for (const key of ["a", "b", "a", "c1", "c2"]) await client.write(key, "1");
     let requests: string[] = [];
     const server = createServer(async (request, response) => {
       const { method = "", url = "" } = request;
