@@ -11,6 +11,7 @@ import { restoreInto } from "../src/backup/restore-backup.ts";
 import { inPieces } from "../testing/backup-damage.ts";
 import {
   CONCURRENTLY,
+  failureOf,
   followersOf,
   formCluster,
   get,
@@ -134,7 +135,14 @@ describe("a new cluster", CONCURRENTLY, () => {
         () => "writes have a date",
       );
       for (const node of lost) node.disk.hang();
-      await assert.rejects(put(survivor, "k", "only in the log", 200), { outcome: "unknown" });
+      // N51: on a busy machine, so short a timeout can pass before the write is appended.
+      await until(
+        async () => {
+          const { error } = await failureOf(put(survivor, "k", "only in the log", 200));
+          return error.outcome === "unknown";
+        },
+        () => "the write is in the log",
+      );
       const copy = survivor.disk.copy();
       for (const node of lost) node.disk.resume();
       await Promise.all(lost.map((node) => node.stop()));

@@ -77,6 +77,8 @@ export class TestNode {
   }
 
   async close(): Promise<void> {
+    // A node stops only after its last write, so a test that fails on a hanging disk would never end.
+    this.disk.resume();
     await this.stop();
     await new Promise((resolve) => this.#server.close(resolve));
   }
