@@ -3,8 +3,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { gzipSync } from "node:zlib";
 import { formatOffer } from "./offer-text.ts";
-import { fixturesOf, programOf, ROOT, run } from "./releases.ts";
+import { fixturesOf, programOf, ROOT, recordOf, run } from "./releases.ts";
 import { writeSample } from "./sample-data.ts";
 import { surfacesOf } from "./surfaces.ts";
 
@@ -20,7 +21,7 @@ const target = fixturesOf(version);
 mkdirSync(target, { recursive: true });
 
 for (const [surface, offer] of await surfacesOf(root)) {
-  writeFileSync(join(target, `${surface}.txt`), formatOffer(offer));
+  writeFileSync(recordOf(version, surface), gzipSync(formatOffer(offer), { level: 9 }));
 }
 for (const engine of values["no-data"] === true ? [] : ["rocksdb", "lmdb"]) {
   const folder = mkdtempSync(join(tmpdir(), "caucus-sample-"));

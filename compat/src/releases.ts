@@ -24,6 +24,11 @@ export function fixturesOf(version: string): string {
   return join(ROOT, "compat/fixtures", version);
 }
 
+/** The text of what a release offered on one surface, in gzip: as text, the records were a third of the repository. */
+export function recordOf(version: string, surface: string): string {
+  return join(fixturesOf(version), `${surface}.txt.gz`);
+}
+
 /** The `caucus` command of a built checkout. */
 export function programOf(root: string): string {
   return join(root, "packages/cli/bin/caucus.js");

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { gunzipSync } from "node:zlib";
 import { lossesOf } from "../src/losses.ts";
 import { parseOffer } from "../src/offer-text.ts";
-import { fixturesOf, RELEASES, ROOT } from "../src/releases.ts";
+import { fixturesOf, RELEASES, ROOT, recordOf } from "../src/releases.ts";
 import { surfacesOf } from "../src/surfaces.ts";
 
 test("all that a release offered is still there", async (t) => {
@@ -13,9 +14,7 @@ test("all that a release offered is still there", async (t) => {
     const unneeded = new Set(exceptionsOf(version));
     for (const [surface, present] of surfaces) {
       await t.test(`the ${surface} of ${version}`, () => {
-        const released = parseOffer(
-          readFileSync(join(fixturesOf(version), `${surface}.txt`), "utf8"),
-        );
+        const released = parseOffer(String(gunzipSync(readFileSync(recordOf(version, surface)))));
         assert.ok(released.size > 10, "the record is read");
         const losses = lossesOf(released, present).filter((loss) => !unneeded.delete(loss));
         assert.equal(losses.join("\n"), "");
