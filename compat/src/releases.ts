@@ -14,6 +14,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.3.0", commit: "a10b5b48" },
   { version: "0.4.0", commit: "2888ce32" },
   { version: "0.5.0", commit: "70c57098" },
+  { version: "0.6.0", commit: "7e3a5dc4" },
 ];
 
 /** This checkout. */

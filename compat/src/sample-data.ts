@@ -7,6 +7,7 @@ import { ask, type NodeProcess, type ProcessCluster, withCluster } from "@caucus
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 import { ROOT, run } from "./releases.ts";
+import { caucus, formedInZone, type Operations, writeOperations } from "./sample-operations.ts";
 
 /** What `sample.json` says about the files beside it. */
 export interface Sample {
@@ -24,6 +25,8 @@ export interface Sample {
   readonly consulToken?: string;
   /** Since 0.5.0: a user whose password has come from etcd, as a bcrypt hash. */
   readonly importedUser?: { readonly name: string; readonly password: string };
+  /** Since 0.6.0. */
+  readonly operations?: Operations;
   /** What the release answered, by path. */
   readonly answers: Readonly<Record<string, unknown>>;
 }
@@ -37,13 +40,6 @@ export const SAMPLE_FLAGS: readonly string[] = [
 
 const ETCD_SNAPSHOT: string = join(ROOT, "e2e/etcd/fixtures/3.5.30.db.gz");
 
-/** Runs a command as root against the first node. */
-export function caucus(cluster: ProcessCluster, ...args: readonly string[]): Promise<string> {
-  const { apiAddress, program } = cluster.node(1);
-  const access = ["--endpoint", apiAddress, "--secret-file", cluster.secretFile];
-  return run(process.execPath, [program, ...args, ...access]);
-}
-
 /** Writes `data/`, `backup`, `export.ndjson` and `sample.json` into `folder`. */
 export async function writeSample(program: string, engine: string, folder: string): Promise<void> {
   const secret = createSecret();
@@ -53,7 +49,7 @@ export async function writeSample(program: string, engine: string, folder: strin
   const target = ["--data-dir", imported, "--storage", engine];
   await run(process.execPath, [program, "import", ETCD_SNAPSHOT, ...target]);
   const options = { size: 1, program, secret, flags, dataDirectories: [imported] };
-  await withCluster({ ...options, ports: "shared" }, async (cluster) => {
+  await withCluster({ ...options, ports: "shared", formedBy: formedInZone }, async (cluster) => {
     const node = cluster.node(1);
     const firstRevision = await revisionOf(node);
     await writeKeys(node);
@@ -79,6 +75,7 @@ export async function writeSample(program: string, engine: string, folder: strin
     const consulSession = await writeConsulKeys(node);
     const password = await addPasswordUser(cluster);
     const consulToken = await addConsulAcls(node);
+    const operations = await writeOperations(cluster, folder);
     await caucus(cluster, "backup", join(folder, "backup"));
     writeFileSync(join(folder, "export.ndjson"), await caucus(cluster, "export"));
     const answers = await answersOf(node, lease, firstRevision);
@@ -95,6 +92,7 @@ export async function writeSample(program: string, engine: string, folder: strin
       password,
       consulToken,
       importedUser: { name: "system:app", password: "pässword" },
+      operations,
       answers,
     };
     writeFileSync(join(folder, "sample.json"), JSON.stringify(sample, undefined, 1));
@@ -197,7 +195,11 @@ async function answersOf(
   firstRevision: number,
 ): Promise<Sample["answers"]> {
   const length = (await revisionOf(node)) - firstRevision + 1;
+  const changes = `/api/changes?revision=${firstRevision + 1}`;
+  const { revisions } = (await answerOf(node, changes)) as { revisions: { time_ms: number }[] };
   const paths = [
+    changes,
+    ...revisions.map(({ time_ms }) => `/api/revision?time_ms=${time_ms}`),
     "/api/kv",
     ...Array.from({ length }, (_, offset) => `/api/kv?revision=${firstRevision + offset}`),
     `/api/leases/${lease}`,
@@ -205,6 +207,7 @@ async function answersOf(
     ...["roles", "users", "tokens", "settings"].map((name) => `/api/auth/${name}`),
     ...["policies", "roles", "tokens"].map((name) => `/v1/acl/${name}`),
     "/api/quotas",
+    "/api/throttles",
     ...["session/list", "kv/held", "kv/flagged"].map((path) => `/v1/${path}`),
     ...["web", "db"].map((name) => `/api/services/${name}?consistency=linearizable`),
   ];

@@ -18,12 +18,12 @@ import { requestHttps } from "@caucus/security/testing";
 import { fixturesOf, programOf, RELEASES, ROOT, run } from "../src/releases.ts";
 import {
   answerOf,
-  caucus,
   putToConsul,
   readSample,
   SAMPLE_FLAGS,
   type Sample,
 } from "../src/sample-data.ts";
+import { assertPlacements, caucus, formedInZone, startStandby } from "../src/sample-operations.ts";
 
 for (const { version } of RELEASES) {
   for (const engine of ["rocksdb", "lmdb"]) {
@@ -48,6 +48,7 @@ for (const { version } of RELEASES) {
         await assertRulesHold(node, sample);
         await assertSessionAndPasswordHold(node, sample);
         await assertAclsAndImportHold(node, sample);
+        await assertOperationsGoOn(cluster, sample, folder);
       });
     });
 
@@ -58,7 +59,9 @@ for (const { version } of RELEASES) {
       await run(process.execPath, [programOf(ROOT), ...restore]);
       await withSample(sample, restored, async (cluster) => {
         // A restore begins a new history, at a higher revision and index of the registry.
-        const present = Object.keys(sample.answers).filter((path) => !path.includes("?revision="));
+        const present = Object.keys(sample.answers).filter(
+          (path) => !/\?(revision|time_ms)=/.test(path),
+        );
         await assertAnswers(cluster.node(1), sample, present, ["revision", "index"]);
         await assertRulesHold(cluster.node(1), sample);
         await assertSessionAndPasswordHold(cluster.node(1), sample);
@@ -101,10 +104,9 @@ function withSample(
 ) {
   const [secret] = parseSecretRing(sample.secret, "the sample") as readonly ClusterSecret[];
   assert.ok(secret !== undefined);
-  return withCluster(
-    { size: 1, ports: "shared", secret, flags: SAMPLE_FLAGS, dataDirectories: [directory] },
-    body,
-  );
+  const options = { size: 1, secret, flags: SAMPLE_FLAGS, dataDirectories: [directory] };
+  const zone = sample.operations === undefined ? {} : { formedBy: formedInZone };
+  return withCluster({ ...options, ...zone, ports: "shared" }, body);
 }
 
 async function assertAnswers(
@@ -169,6 +171,24 @@ async function assertAclsAndImportHold(node: NodeProcess, { consulToken, importe
   assert.deepEqual(await keysOf({ "x-consul-token": consulToken }), ["jobs/1"]);
   assert.deepEqual(await keysOf({}), ["colour"]);
   assert.equal((await request("/api/auth/sign-in", { json: importedUser })).status, 200);
+}
+
+/** The zones and the policy are kept, the revert is finished, and the standby follows again. */
+async function assertOperationsGoOn(cluster: ProcessCluster, sample: Sample, folder: string) {
+  if (sample.operations === undefined) return;
+  await assertPlacements(cluster.node(1));
+  assert.equal((await clusterView(cluster.node(1))).hand_over, false);
+  // Only the plan has the old values after this.
+  await caucus(cluster, "kv", "compact", "now");
+  await caucus(cluster, ...sample.operations.revert, "--plan-dir", join(folder, "plans"));
+  const standby = await startStandby(cluster, folder);
+  await eventually("the standby has the reverted keys", async () => {
+    const { entries } = Object(await answerOf(standby, "/api/kv?prefix=undo/&consistency=local"));
+    assert.deepEqual(
+      entries.map(({ value }: { value: string }) => value),
+      ["a", "b", "c"],
+    );
+  });
 }
 
 /** Answers may have gained fields, and built-in roles rights. */
