@@ -29,8 +29,14 @@ export interface HistoryCalls {
     keys: string | { readonly key: string },
     options?: ChangesOptions,
   ): AsyncIterable<RevisionChanges>;
-  /** The revision that was the latest one then. Fails with `compacted` for a time before the dated history. */
-  revisionAt(time: Date | number, options?: CallOptions): Promise<DatedRevision>;
+  /**
+   * The revision that was the latest one then. Fails with `compacted` for a time before the dated history.
+   * With `{ from }`, it is the first revision from that one on that has a date; that needs nodes of 0.7.0.
+   */
+  revisionAt(
+    time: Date | number | { readonly from: number },
+    options?: CallOptions,
+  ): Promise<DatedRevision>;
   /** The limits, and which revisions can be read now. */
   retention(options?: CallOptions): Promise<Retention>;
   setRetention(change: RetentionChange, options?: CallOptions): Promise<Retention>;
@@ -53,7 +59,10 @@ export function historyOf(loop: RequestLoop): HistoryCalls {
       } while (query.revision !== undefined);
     },
     revisionAt(time, call) {
-      const query = { time_ms: `${Number(time)}` };
+      const query =
+        typeof time === "object" && "from" in time
+          ? { from: `${time.from}` }
+          : { time_ms: `${Number(time)}` };
       return loop.run(
         stateRequest("read", "GET /api/revision", readDatedRevision, { query }),
         call,

@@ -104,24 +104,37 @@ function skipAhead(
   return revision === undefined ? from : { revision: Math.min(revision, until), part: 0 };
 }
 
-/** Finds the revision that was the latest one at a date. Throws CaucusError `compacted`. */
-export const FIND_REVISION: ReadTask<number, DatedRevision> = {
+/** A date in ms since the epoch, or the revision from which on a date is looked for. */
+export type RevisionQuery = number | { readonly from: number };
+
+/**
+ * Finds the revision that was the latest one at a date, or the first one from a revision on that has a date.
+ * Throws CaucusError `compacted`.
+ */
+export const FIND_REVISION: ReadTask<RevisionQuery, DatedRevision> = {
   module: import.meta.url,
   name: "FIND_REVISION",
   // biome-ignore lint/correctness/useYield: The search takes one step.
-  *run(state, dateMs) {
-    const { last, next } = revisionsAround(state, dateMs);
-    if (last !== undefined && last.dateMs !== 0) return last;
+  *run(state, query) {
+    const [dateMs, from] = typeof query === "number" ? [query] : [0, query.from];
+    const { last, next } = revisionsAround(state, dateMs, from);
+    const found = from === undefined ? last : next;
+    if (found !== undefined && found.dateMs !== 0) return found;
     const counters = readCounters(state);
     const oldest = oldestRevision(counters);
     const undated =
       counters.level < STATE_LEVEL.datedHistory
         ? `revisions have dates only from state level ${STATE_LEVEL.datedHistory}, and this is level ${counters.level} (see caucus cluster upgrade status)`
         : "no revision has a date yet";
+    const before = next && next.revision > oldest ? `, which follows ${next.revision - 1}` : "";
     const cause = next
-      ? `the earliest time is ${new Date(next.dateMs).toISOString()}, that of revision ${next.revision}`
+      ? `the earliest time is ${new Date(next.dateMs).toISOString()}, that of revision ${next.revision}${before}`
       : undated;
-    const message = `${new Date(dateMs).toISOString()} is before the dated history: ${cause}. By their numbers, revisions ${oldest} to ${counters.revision} can be read${oldest > 1 ? "; older ones are compacted, but a backup may have them" : ""}`;
+    const problem =
+      from === undefined
+        ? `${new Date(dateMs).toISOString()} is before the dated history: ${cause}`
+        : `no revision from ${from} on has a date`;
+    const message = `${problem}. By their numbers, revisions ${oldest} to ${counters.revision} can be read${oldest > 1 ? "; older ones are compacted, but a backup may have them" : ""}`;
     throw new CaucusError("compacted", message, { oldestRevision: oldest });
   },
 };

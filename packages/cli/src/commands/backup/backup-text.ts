@@ -1,12 +1,12 @@
 import type { BackupManifest, BackupSummary, NewCluster } from "@caucus/node";
-import { dateText } from "../auth/auth-text.ts";
+import { timeText } from "../../framework/command/given-time.ts";
 import { tableText } from "../client/table-text.ts";
 
 function manifestRows(manifest: BackupManifest): string[][] {
   const { cluster, completeUntilMs, createdAtMs, isLocal, label, revision, stateLevel, version } =
     manifest;
   const ageSeconds = Math.max(0, Math.ceil((createdAtMs - completeUntilMs) / 1_000));
-  const complete = `all that were acknowledged before ${dateText(completeUntilMs)}`;
+  const complete = `all that were acknowledged before ${timeText(completeUntilMs)}`;
   const local =
     completeUntilMs === 0
       ? "local, of unknown age"
@@ -15,7 +15,7 @@ function manifestRows(manifest: BackupManifest): string[][] {
     ["cluster", cluster],
     [
       "made",
-      `${dateText(createdAtMs)} by node ${label}, Caucus ${version}, state level ${stateLevel}`,
+      `${timeText(createdAtMs)} by node ${label}, Caucus ${version}, state level ${stateLevel}`,
     ],
     ["revision", String(revision)],
     ["writes", isLocal ? local : complete],

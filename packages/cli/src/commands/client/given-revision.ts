@@ -9,6 +9,9 @@ import type { RevisionOption } from "../../framework/command/option-schema.ts";
 /** A revision, or the text of a time. */
 export type GivenRevision = number | string;
 
+type Dates = Pick<Client, "revisionAt">;
+type DatedRevision = Awaited<ReturnType<Dates["revisionAt"]>>;
+
 export function revisionOption(
   doc: string,
   defaultText: string,
@@ -28,7 +31,7 @@ export function revisionOption(
 /** For a time, finds the revision that was the latest one then, and says so on standard error. */
 export async function resolveRevision<Absent extends undefined = never>(
   given: GivenRevision | Absent,
-  source: Pick<Client, "revisionAt">,
+  source: Dates,
   { stderr }: CommandContext,
 ): Promise<number | Absent> {
   if (typeof given !== "string") return given;
@@ -41,6 +44,43 @@ export async function resolveRevision<Absent extends undefined = never>(
     if (CaucusError.from(thrown).code !== "not_found") throw thrown;
     throw new ExitError("unsupported", "a time needs members of 0.6.0; give a revision", thrown);
   });
-  stderr.write(`${taken}: revision ${revision}, made at ${timeText(timeMs)}\n`);
+  // Whoever hits the very millisecond has copied the time of a revision, and may mean an earlier one.
+  const first = timeMs === atMs ? await firstRevisionAfter(source, atMs - 1) : undefined;
+  const shared =
+    first === undefined || first === revision
+      ? ""
+      : `; revisions ${first} to ${revision} share that millisecond, so give a number for an earlier one`;
+  stderr.write(`${taken}: revision ${revision}, made at ${timeText(timeMs)}${shared}\n`);
   return revision;
+}
+
+async function firstRevisionAfter(source: Dates, atMs: number): Promise<number | undefined> {
+  const before = await source.revisionAt(atMs).catch(unlessUndated);
+  return before === undefined ? (await firstDated(source))?.revision : before.revision + 1;
+}
+
+/** The first revision from `from` on that has a date. Undefined if there is none, or the member can't tell. */
+function firstDated(source: Dates, from = 1): Promise<DatedRevision | undefined> {
+  return source.revisionAt({ from }).catch(unlessUndated);
+}
+
+/** Members before 0.7.0 refuse the question. */
+function unlessUndated(thrown: unknown): undefined {
+  if (/^(compacted|invalid_argument|not_found)$/.test(CaucusError.from(thrown).code)) return;
+  throw thrown;
+}
+
+/** A number that was meant as a time, such as 0905, shows by its date. */
+export async function revisionText(source: Dates, revision: number): Promise<string> {
+  const dated = await firstDated(source, revision);
+  return `revision ${revision}${dated?.revision === revision ? ` (${timeText(dated.timeMs)})` : ""}`;
+}
+
+/** Says how far back a time can reach, since other programs may compact the history before its limits do. */
+export async function historyText(source: Dates): Promise<string | undefined> {
+  const first = await firstDated(source);
+  return (
+    first &&
+    `the dated history begins at ${timeText(first.timeMs)}, with revision ${first.revision}`
+  );
 }

@@ -1,6 +1,6 @@
 /** The commands of `caucus kv` that concern changes: those to come, and those that are still kept. */
-import { printable } from "@caucus/base";
-import type { Change } from "@caucus/client";
+import { CaucusError, printable } from "@caucus/base";
+import type { Change, Client } from "@caucus/client";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import type { IntegerOption } from "../../framework/command/option-schema.ts";
@@ -8,7 +8,12 @@ import { parseValue } from "../../framework/command/parse-value.ts";
 import { KEY } from "../client/arguments.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
-import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
+import {
+  type GivenRevision,
+  historyText,
+  resolveRevision,
+  revisionOption,
+} from "../client/given-revision.ts";
 import { print, printLines, shownValue } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import { reporter, untilStopped } from "../client/until-stopped.ts";
@@ -150,12 +155,24 @@ export const RETENTION: CliCommand = defineChange<RetentionFlags>({
       ["bytes", `${kept.bytesMax || "none"}`, `${kept.historyBytes}`],
       ["age in ms", `${kept.ageMaxMs || "none"}`],
     ]);
-    print(
-      context,
-      flags,
-      kept,
-      `${table}\nrevisions ${kept.oldestRevision} to ${kept.revision} can be read`,
-    );
+    const lines = [table, `revisions ${kept.oldestRevision} to ${kept.revision} can be read`];
+    if (!flags.json)
+      for (const line of [
+        await historyText(client),
+        await otherCompactor(client, kept.oldestRevision),
+      ])
+        if (line !== undefined) lines.push(line);
+    print(context, flags, kept, lines.join("\n"));
     return "ok";
   },
 });
+
+/** Kubernetes notes in this key the revision at which it compacts. */
+async function otherCompactor(client: Client, oldestRevision: number): Promise<string | undefined> {
+  const noted = await client.get("compact_rev_key").catch((thrown: unknown) => {
+    if (CaucusError.from(thrown).code !== "permission_denied") throw thrown;
+  });
+  return noted && Number(noted.value) === oldestRevision
+    ? "Kubernetes has compacted the history, whatever these limits say; --etcd-compaction-interval=0 on its API servers stops that"
+    : undefined;
+}

@@ -37,8 +37,23 @@ test("times are read as people type them, in the machine's zone unless they name
   };
   for (const [text, utc] of Object.entries(expected))
     assert.equal(parseTime(text, NOW_MS), Date.parse(`2026-03-${utc}Z`), text);
-  assert.equal(timeText(NOW_MS + 999), "2026-03-30T00:30:00+02:00");
-  assert.equal(parseTime(timeText(NOW_MS), 0), NOW_MS);
+  assert.equal(timeText(NOW_MS + 999), "2026-03-30T00:30:00.999+02:00");
+});
+
+test("a time that a clock showed twice is the last one that has passed, and a printed time is read back", (t) => {
+  inBerlin(t);
+  const at = (utc: string) => Date.parse(`2026-10-25T${utc}Z`);
+  for (const [text, now, meant] of [
+    ["02:30", "00:40", "00:30"],
+    ["02:30", "01:20", "00:30"],
+    ["02:30", "01:40", "01:30"],
+    ["03:30", "12:00", "02:30"],
+    ["2026-10-25 02:30", "12:00", "01:30"],
+    ["02:30+02:00", "12:00", "00:30"],
+  ] as const) {
+    assert.equal(parseTime(text, at(now)), at(meant), `${text} at ${now}`);
+    assert.equal(parseTime(timeText(at(meant) + 999), at("12:00")), at(meant) + 999);
+  }
 });
 
 test("a revision, a unit that could mean two things and a time that never was are no times", (t) => {

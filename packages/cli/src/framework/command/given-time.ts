@@ -10,6 +10,9 @@ const UNITS: readonly (readonly [RegExp, number])[] = [
   [/^w(eeks?)?$/, 604_800_000],
 ];
 
+/** No zone sets its clocks back by more than this. */
+const CLOCK_CHANGE_MS_MAX: number = 3 * 3_600_000;
+
 const DAY = /(?<day>\d{4}-\d\d-\d\d|today|yesterday)/.source;
 const CLOCK =
   /(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:[.,](?<fraction>\d{1,9}))?)? ?(?<half>[ap]m)?/
@@ -60,7 +63,10 @@ function moment(text: string, nowMs: number): number | undefined {
     const written = `${date}T${clock}`;
     const atMs = Date.parse(written + (offset === undefined ? "" : offsetText(offset)));
     // This refuses February 30, and the hour that is skipped when summer time begins.
-    return !Number.isNaN(atMs) && wallText(atMs, offset) === written ? atMs : undefined;
+    if (Number.isNaN(atMs) || wallText(atMs, offset) !== written) return undefined;
+    // When summer time ends, a clock shows some times twice, and Date.parse gives the first.
+    const againMs = atMs + (localOffset(atMs) - localOffset(atMs + CLOCK_CHANGE_MS_MAX)) * 60_000;
+    return againMs <= nowMs && wallText(againMs, offset) === written ? againMs : atMs;
   };
   const today = wallText(nowMs, offset).slice(0, 10);
   const yesterday = wallText(Date.parse(today) - 1, 0).slice(0, 10);
@@ -68,9 +74,9 @@ function moment(text: string, nowMs: number): number | undefined {
   return on((on(today) ?? 0) > nowMs ? yesterday : today);
 }
 
-/** RFC 3339 in this machine's zone, rounded down to the second. */
+/** RFC 3339 in this machine's zone. A rounded time would lead to an earlier revision, so it has milliseconds. */
 export function timeText(atMs: number): string {
-  return wallText(atMs).slice(0, -4) + offsetText(localOffset(atMs));
+  return wallText(atMs) + offsetText(localOffset(atMs));
 }
 
 /** What a clock shows that is `offset` minutes ahead of UTC. */

@@ -33,14 +33,15 @@ export function dropDates(state: PendingState, { level, revision }: StateCounter
 
 /**
  * The readable revisions on both sides of a date: the last one that was made by then, and the first one
- * after it. Revisions without a date come before all others.
+ * after it. Revisions without a date come before all others. Those before `from` are passed over.
  */
 export function revisionsAround(
   reader: StateReader,
   dateMs: number,
+  from = 0,
 ): { readonly last: DatedRevision | undefined; readonly next: DatedRevision | undefined } {
   const counters = readCounters(reader);
-  let low = Math.max(oldestRevision(counters), readLastUndated(reader) + 1);
+  let low = Math.max(from, oldestRevision(counters), readLastUndated(reader) + 1);
   let last: DatedRevision | undefined;
   let next: DatedRevision | undefined;
   for (let high = counters.revision; low <= high; ) {
