@@ -129,12 +129,17 @@ async function editsKeys() {
   await ui.click("button", "Delete");
   await ui.shows(/This key does not exist/);
   assert.equal(await client.get("edit/k"), undefined);
-  await ui.page.reload();
-  await ui.shows(/Deleted at revision [\d,]+ · .*\d\d:\d\d:\d\d.*Version 5/s);
+  await ui.page.goto(ui.page.url().replace(/\?.*/, "?prefix=edit/k"));
+  await ui.click("link", "look for a deleted key of this name");
+  await ui.shows(
+    /Deleted at revision [\d,]+ · [\d-]{10} [\d:]{8}\.\d{3} [+-]\d\d:\d\d.*Version 5/s,
+  );
   await ui.click("button", "Put back…");
   await ui.click("button", "Put back");
   await ui.shows(/Version\s+1/, ".facts");
   assert.equal((await client.get("edit/k"))?.value, "again");
+  await ui.click("link", "History");
+  await ui.shows(/Version 1.*had been deleted before this version.*Version 5/s, ".history");
 }
 
 async function deletesPrefix() {

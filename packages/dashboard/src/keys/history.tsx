@@ -7,7 +7,7 @@ import { Confirm } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
 import { every, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
-import { moment, number, size } from "../parts/words.ts";
+import { exactMoment, number, size } from "../parts/words.ts";
 import { requireReplaced, type Version } from "./guarded-writes.ts";
 import { Difference, Value } from "./value.tsx";
 
@@ -57,7 +57,13 @@ export function History({ current, mayWrite, name, newest }: HistoryProps): VNod
                   <PutBack name={name} current={current} old={version} onDone={setFirst} />
                 )}
               </header>
-              <Change version={version} before={versions[at + 1]} />
+              <Change
+                version={version}
+                before={version.version > 1 ? versions[at + 1] : undefined}
+              />
+              {version.version === 1 && at + 1 < versions.length && (
+                <Hint>The key had been deleted before this version.</Hint>
+              )}
             </article>
           ))}
           {versions.length > PAGE_VERSIONS ? (
@@ -118,7 +124,7 @@ function MadeBy({ name, revision }: { readonly name: string; readonly revision: 
   const { timeMs, user } = useLive(load, every(ONCE_MS), [name, revision]).value ?? {};
   return (
     <>
-      {timeMs !== undefined && ` · ${moment(timeMs)}`}
+      {timeMs !== undefined && ` · ${exactMoment(timeMs)}`}
       {user !== undefined && <> · by {visible(user)}</>}
     </>
   );
@@ -180,11 +186,17 @@ async function readVersions(
 ): Promise<Version[]> {
   const { oldestRevision } = await client.retention({ signal });
   const versions = [first];
-  for (
-    let last = first;
-    versions.length <= PAGE_VERSIONS && last.version > 1 && last.modRevision > oldestRevision;
-  ) {
-    const before = await client.bytes().get(key, { revision: last.modRevision - 1, signal });
+  for (let last = first; versions.length <= PAGE_VERSIONS && last.modRevision > oldestRevision; ) {
+    // Before a first version, the key's last change was a deletion. A member of 0.5.0 can't list that.
+    const ended =
+      last.version > 1
+        ? last.modRevision
+        : await lastOf(client.changes({ key }, { until: last.modRevision - 1, signal })).then(
+            (deletion) => deletion?.revision ?? 0,
+            () => 0,
+          );
+    if (ended <= oldestRevision) break;
+    const before = await client.bytes().get(key, { revision: ended - 1, signal });
     if (before === undefined) break;
     versions.push(before);
     last = before;

@@ -127,9 +127,17 @@ function Level({
       {({ isWhole, rows }) =>
         rows.length === 0 ? (
           <Hint>
-            {prefix === ""
-              ? "There are no keys yet. They appear here as they are written."
-              : "No key begins with this. Try a shorter prefix."}
+            {prefix === "" ? (
+              "There are no keys yet. They appear here as they are written."
+            ) : (
+              <>
+                No key begins with this. Try a shorter prefix, or{" "}
+                <a href={hrefOf("keys", { prefix, key: prefix })}>
+                  look for a deleted key of this name
+                </a>
+                .
+              </>
+            )}
           </Hint>
         ) : (
           <>

@@ -34,6 +34,14 @@ export function moment(atMs: number): string {
   return (isToday ? CLOCK : DAY).format(atMs);
 }
 
+/** With milliseconds and the zone, so that `caucus kv revert --to` finds the revision of that moment. */
+export function exactMoment(atMs: number): string {
+  const offsetMinutes = -new Date(atMs).getTimezoneOffset();
+  const wall = new Date(atMs + offsetMinutes * 60_000).toISOString().slice(0, -1);
+  const zone = new Date(Math.abs(offsetMinutes) * 60_000).toISOString().slice(11, 16);
+  return `${wall.replace("T", " ")} ${offsetMinutes < 0 ? "-" : "+"}${zone}`;
+}
+
 /** The API's sentences begin in lower case, and have no full stop. */
 export function sentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}${/[.?]$/.test(text) ? "" : "."}`;
