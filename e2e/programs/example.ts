@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { eventually, freePortRow } from "@caucus/base/testing";
+import type { CaucusProcess } from "@caucus/cli/testing";
 import { REPOSITORY, run } from "../testing/programs.ts";
 import { START_MS_MAX, type Stage } from "./stage.ts";
 
@@ -9,6 +10,7 @@ const PORTS_MAX = 20;
 const PRELUDE = 'cd "$0"; npx() { shift; node packages/cli/bin/caucus.js "$@"; }';
 
 export interface Example {
+  readonly script: CaucusProcess;
   readonly portBase: number;
   readonly printed: string;
   /** The commands that it suggests to its user. */
@@ -29,7 +31,7 @@ export async function startExample(stage: Stage, name: string): Promise<Example>
   );
   assert.equal(script.child.exitCode, null, "the example has ended");
   const printed = script.output().out;
-  return { portBase, printed, lines: printed.match(/^ {2}\S.*$/gm) ?? [] };
+  return { script, portBase, printed, lines: printed.match(/^ {2}\S.*$/gm) ?? [] };
 }
 
 /** Runs lines as the user of an example would, in the checkout. Returns their output. */

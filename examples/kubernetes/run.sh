@@ -7,7 +7,9 @@ for program in kube-apiserver kube-controller-manager kube-scheduler kubectl ope
 done
 source "$here/../three-nodes.sh"
 
-API_PORT=$((PORT_BASE + 6)) "$here/control-plane.sh" --etcd-servers="http://${ETCD_HOSTS//,/,http://}" &
+# Caucus compacts by itself. The API server would leave only five minutes of history for "caucus kv revert".
+API_PORT=$((PORT_BASE + 6)) "$here/control-plane.sh" --etcd-servers="http://${ETCD_HOSTS//,/,http://}" \
+  --etcd-compaction-interval=0 &
 plane=$!
 wait_for Kubernetes kubectl --kubeconfig "$WORK_DIR/kubeconfig" --cache-dir "$WORK_DIR/cache" get serviceaccount default
 cat <<END

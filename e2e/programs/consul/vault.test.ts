@@ -6,6 +6,7 @@ import { runCommand } from "@caucus/cli/internal";
 import { ProcessCluster } from "@caucus/cli/testing";
 import { shell, startExample } from "../example.ts";
 import { call, START_MS_MAX, stop, withPrograms } from "../stage.ts";
+import { runRecipe } from "../undo-recipe.ts";
 import { initialize, startVault } from "../vault.ts";
 import { killLeader, startAsConsul, startConsul } from "./consul-stage.ts";
 
@@ -84,5 +85,42 @@ test(
     await eventually("Vault is active", () => call(`GET ${api}/sys/health`), START_MS_MAX);
     const secret = await call<{ data: object }>(`GET ${api}/kept/colour`, undefined, asRoot);
     assert.deepEqual(secret.data, { is: "blue" });
+  }),
+);
+
+test(
+  "the manual's recipe undoes a deleted secret, a deleted mount and a rotation, and later secrets stay readable",
+  withPrograms(["vault"], async (stage) => {
+    const { http: address } = await stage.startCaucus();
+    const storage = { consul: { address } };
+    let vault = await startVault(stage, storage);
+    const { asRoot, key } = await initialize(vault.api);
+    const ask = (line: string, body?: object) =>
+      call<{ data: object }>(line.replace(" ", ` ${vault.api}/`), body, asRoot);
+    const restart = async (meanwhile?: () => Promise<unknown>) => {
+      await stop(vault.running);
+      await meanwhile?.();
+      vault = await startVault(stage, storage);
+      await ask("PUT sys/unseal", { key });
+      await eventually("Vault is active", () => ask("GET sys/health"), START_MS_MAX);
+    };
+    await ask("POST sys/mounts/other", { type: "kv" });
+    await ask("PUT other/colour", { is: "red" });
+    const { revision } = await call<{ revision: number }>(`GET ${address}/api/kv/retention`);
+    for (const line of ["DELETE kept/colour", "DELETE sys/mounts/other", "PUT sys/rotate"])
+      await ask(line);
+
+    await restart(() =>
+      runRecipe("Under Vault", stage.folder, { CAUCUS_ENDPOINT: address, revision }),
+    );
+    await ask("PUT kept/later", { is: "green" });
+    await ask("POST sys/mounts/third", { type: "kv" });
+    await restart();
+    for (const [path, is] of Object.entries({
+      "kept/colour": "blue",
+      "other/colour": "red",
+      "kept/later": "green",
+    }))
+      assert.deepEqual((await ask(`GET ${path}`)).data, { is });
   }),
 );

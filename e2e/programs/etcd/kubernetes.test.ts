@@ -6,15 +6,18 @@ import { eventually } from "@caucus/base/testing";
 import { shell, startExample } from "../example.ts";
 import { START_MS_MAX, withPrograms } from "../stage.ts";
 import { clientOf } from "./kubernetes-client.ts";
+import { undoesDeletionsOfOwners } from "./kubernetes-owners.ts";
 
 test(
-  "Kubernetes makes the pods of a deployment, and sees reverted ConfigMaps come back",
+  "Kubernetes makes the pods of a deployment, and keeps the objects that a revert puts back",
   withPrograms(
     ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "openssl", "curl"],
     async (stage) => {
-      const { lines, portBase } = await startExample(stage, "kubernetes");
+      const example = await startExample(stage, "kubernetes");
+      const { lines, portBase } = example;
       const [configure = "", create = "", getPods = "", listKeys = ""] = lines;
-      const kubectl = (line: string) => shell(configure, `KUBECACHEDIR="${stage.folder}" ${line}`);
+      const kubectl = (line: string) =>
+        shell(configure, `export KUBECACHEDIR="${stage.folder}"`, line);
       const hasPods = (count: number) =>
         eventually(
           `${count} pods, in Kubernetes and in Caucus`,
@@ -28,6 +31,7 @@ test(
       await hasPods(3);
       await kubectl("kubectl delete deployment web");
       await hasPods(0);
+      await undoesDeletionsOfOwners(stage, example, kubectl);
       await undoesMistakes(stage.folder, portBase, kubectl);
     },
   ),

@@ -63,6 +63,8 @@ const ELSEWHERE = ["lock", "elect", "doctor", "service", "auth user passwords"];
 const UNSEEN = [
   "lease keep-alive --once",
   "cluster add --no-wait",
+  "kv revert --controllers-stopped",
+  "import --controllers-stopped",
   "audit verify --id",
   "audit verify --from",
   "audit verify --offline",

@@ -1,69 +1,11 @@
-/** `caucus kv diff` and `revert` on the real state, behind a proxy that lets others write between their requests. */
+/** `caucus kv diff` and `revert`. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
+import { appendFileSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { type Client, VALUE_BYTES_MAX } from "@caucus/client";
+import { VALUE_BYTES_MAX } from "@caucus/client";
 import fc from "fast-check";
-import { type Ran, runCommand } from "../testing/run-command.ts";
-import { withClient } from "../testing/served-client.ts";
-
-interface Bench {
-  readonly client: Client;
-  readonly plans: string;
-  kv(line: string, answer?: string): Promise<Ran>;
-  /** Called before a request is passed on. If it returns `fail`, the command gets an error instead of the answer. */
-  before(url: string): unknown;
-}
-
-function withBench(body: (bench: Bench) => Promise<void>) {
-  return withClient(async (client, endpoint) => {
-    const home = mkdtempSync(join(tmpdir(), "caucus-revert-"));
-    const server = createServer(async (request, response) => {
-      const { method = "", url = "" } = request;
-      const [sent, verdict] = [await text(request), await bench.before(url)];
-      const headers = { "content-type": "application/json" };
-      const answer = await fetch(endpoint + url, { method, ...(sent && { headers, body: sent }) });
-      const problem = { status: 400, code: "invalid_argument", detail: "cut off" };
-      if (verdict === "fail") response.writeHead(400, headers).end(JSON.stringify(problem));
-      else response.writeHead(answer.status, headers).end(await answer.text());
-    }).listen(0, "127.0.0.1");
-    await once(server, "listening");
-    const environment = {
-      CAUCUS_ENDPOINT: `127.0.0.1:${(server.address() as AddressInfo).port}`,
-      XDG_STATE_HOME: home,
-    };
-    const bench: Bench = {
-      client,
-      plans: join(home, "caucus"),
-      before() {},
-      kv: (line, answer = "") =>
-        runCommand(["kv", ...line.split(" "), "--timeout-ms=60000"], {
-          environment,
-          stdin: Buffer.from(answer),
-        }),
-    };
-    await body(bench).finally(() => {
-      server.close().closeAllConnections();
-      rmSync(home, { recursive: true });
-    });
-  });
-}
-
-async function contents(client: Client, prefix = "", revision?: number) {
-  const { entries } = await client.list(prefix, { limit: 1_000, revision });
-  return Object.fromEntries(
-    entries.map(({ flags, key, lease, value }) => [
-      key,
-      [value, flags, lease && "leased"].filter(Boolean).join(" "),
-    ]),
-  );
-}
+import { type Bench, contents, withBench } from "./revert-bench.ts";
 
 test("a revert shows its steps, asks, keeps flags, leaves leases and locks, and can be reverted", () =>
   withBench(async ({ client, kv, plans }) => {
@@ -89,11 +31,12 @@ test("a revert shows its steps, asks, keeps flags, leaves leases and locks, and 
     assert.deepEqual([await contents(client), readdirSync(plans)], [spoiled, []]);
 
     const { code, err, out } = await kv(`revert p/ --to ${revision}`, "Y\r\n");
-    assert.equal(code, 0, err);
-    assert.match(err, /create 1, overwrite 1, delete 1, leave 3\nGo on\?/);
+    assert.equal(code, 11, err);
+    assert.match(err, /create 1, overwrite 1, delete 1, leave 3\nstop the programs.*\nGo on\?/);
+    assert.match(err, /it has not restored 1 key,/);
     assert.match(
       out,
-      /p\/gone {2}it had a lease.*now-leased {2}it has a lease.*semaphore .* lock/s,
+      /p\/gone {2}it had a lease.*now-leased {2}it has a lease, so its permanent.*semaphore .* lock/s,
     );
     assert.ok(!out.includes("\u001b"));
     const { "p/junk": _, ...kept } = spoiled;
@@ -104,7 +47,8 @@ test("a revert shows its steps, asks, keeps flags, leaves leases and locks, and 
 
 test("each key of Kubernetes gets a revision of its own, and so does every key with --one-by-one", () =>
   withBench(async ({ client, kv }) => {
-    for (const key of ["/registry/a", "/registry/b", "c", "d"]) await client.write(key, "1");
+    for (const key of ["/registry/a", "/registry/b", "c", "d"])
+      await client.write(key, '{"metadata":{}}');
     for (const [flag, revisions] of [
       ["", 3],
       [" --one-by-one", 4],
@@ -158,10 +102,14 @@ for (const isSessionGone of [false, true])
       if (isSessionGone) await client.sessions.close(session);
       else await client.delete("p/400");
       await client.compact((await client.write("p/699", "theirs")).revision);
-      assert.match((await kv("revert p/ --to 3 --yes")).err, /resume it with --to 2, or delete/);
 
-      const { code, err } = await kv("revert p/ --to 2 --yes");
-      assert.match(err, isSessionGone ? /and left 251;/ : /reverted 599 keys, and left 1;/);
+      const { code, err, out } = await kv("revert p/ --to 2 --yes");
+      const named = isSessionGone ? ["p/100", "p/699"] : ["p/100", "p/400", "p/699"];
+      assert.deepEqual(out.match(/\S+(?= {2}it has changed)/g), named);
+      assert.match(
+        err,
+        new RegExp(`reverted ${600 - named.length} keys, and left ${named.length};`),
+      );
       const now = await contents(client);
       assert.deepEqual(
         [code, Object.keys(now).length, now["p/699"], readdirSync(plans)],
@@ -169,15 +117,93 @@ for (const isSessionGone of [false, true])
       );
     }));
 
-test("a plan that was changed is refused", () =>
+/** Leaves a plan that has put back `a`, but not `b`. */
+async function interrupt(bench: Bench, past = "--to 3") {
+  for (const key of ["a", "b"]) await bench.client.write(key, key);
+  await bench.kv("revert --all --to 1 --yes");
+  bench.before = (url) => url.includes("sequence=2") && "drop";
+  assert.match((await bench.kv(`revert --all ${past} --one-by-one --yes`)).err, /1 of 2 keys/);
+  bench.before = () => {};
+  return join(bench.plans, `${readdirSync(bench.plans)}`);
+}
+
+test("a command that means another past does not take over a plan, which --resume finishes", () =>
   withBench(async (bench) => {
     const { client, kv, plans } = bench;
-    for (const key of ["a", "b"]) await client.write(key, new Uint8Array(VALUE_BYTES_MAX / 2));
-    await kv("revert --all --to 1 --yes");
-    bench.before = (url) => url.includes("sequence=2") && "fail";
-    await kv("revert --all --to 3 --yes");
-    appendFileSync(join(plans, `${readdirSync(plans)}`, "steps.ndjson"), "\n");
-    assert.match((await kv("revert --all --to 3 --yes")).err, /is damaged/);
+    assert.match(
+      (await kv("revert --all --resume")).err,
+      /no revert of these keys was interrupted/,
+    );
+    const plan = await interrupt(bench);
+    await client.compact((await client.retention()).revision);
+    for (const [past, why] of [
+      ["--to 2", /it goes back to revision 2\./],
+      ["--to 1970-01-01T00:00:00Z", /before the dated history/],
+      ["--backup missing", /missing can't be read/],
+    ] as const) {
+      const { code, err } = await kv(`revert --all ${past} --yes`);
+      assert.equal(code, 7, err);
+      assert.ok(err.includes(plan));
+      assert.match(err, /of 20\d\d-.*revision 3.*1 key is done.*--resume.*only copy/);
+      assert.match(err, why);
+    }
+    assert.equal((await kv("revert --all --resume --to 3")).code, 2);
+    assert.deepEqual(await contents(client), { a: "a" });
+    assert.equal((await kv("revert --all --resume --yes")).code, 0);
+    assert.deepEqual([await contents(client), readdirSync(plans)], [{ a: "a", b: "b" }, []]);
+  }));
+
+test("a plan that was changed is refused", () =>
+  withBench(async (bench) => {
+    const plan = await interrupt(bench);
+    const whole = readFileSync(join(plan, "state.json"), "utf8");
+    const isRefused = async () =>
+      assert.match((await bench.kv("revert --all --to 3 --yes")).err, /is damaged/);
+    for (const edit of [{ counts: null }, { done: 3 }, { request: 1 }, { session: "1" }]) {
+      writeFileSync(join(plan, "state.json"), JSON.stringify({ ...JSON.parse(whole), ...edit }));
+      await isRefused();
+    }
+    writeFileSync(join(plan, "state.json"), whole);
+    appendFileSync(join(plan, "steps.ndjson"), "\n");
+    await isRefused();
+  }));
+
+test("a key that was permanent and stays leased gives 11, also if nothing else is to do", () =>
+  withBench(async ({ client, kv }) => {
+    const { id: lease } = await client.leases.grant(60_000);
+    await client.write("leased/a", "1", { lease });
+    const { revision } = await client.write("permanent/a", "1");
+    await client.delete("leased/a");
+    await client.write("leased/b", "1", { lease });
+    await client.write("permanent/a", "1", { lease });
+    const codeOf = async (line: string) => (await kv(`revert ${line} --to ${revision}`)).code;
+    assert.deepEqual(
+      [await codeOf("leased/"), await codeOf("permanent/"), await codeOf("permanent/ --dry-run")],
+      [0, 11, 0],
+    );
+  }));
+
+test("--exact and several prefixes select keys, and a prefix without keys is named", () =>
+  withBench(async ({ client, kv }) => {
+    for (const key of ["app", "b/1", "b/c/1", "d/1"]) await client.write(key, "old");
+    for (const key of ["app", "app-dev/new", "b/1", "b/c/1", "d/1"]) await client.write(key, "new");
+    const spoiled = await contents(client);
+    for (const line of ["revert /app/ --to 5", "diff app/* --since 5"])
+      assert.match((await kv(line)).err, /no key begins with ".+", then or now/);
+    const unquoted = await kv("revert b/ --to 5 14:05 --yes");
+    assert.deepEqual([unquoted.code, await contents(client)], [2, spoiled]);
+
+    assert.equal((await kv("diff app --exact --since 5")).out, "changed  app  old  ->  new\n");
+    await kv("revert app --exact --to 5 --yes");
+    assert.deepEqual(await contents(client), { ...spoiled, app: "old" });
+    assert.match(
+      (await kv("revert d/ b/c/ b/ d/ --to 5 --yes")).err,
+      /reverted 3 keys, and left 0/,
+    );
+    assert.deepEqual(await contents(client), {
+      ...(await contents(client, "", 5)),
+      "app-dev/new": "new",
+    });
   }));
 
 test("random histories are reverted while others write, and none of their writes is lost", () =>

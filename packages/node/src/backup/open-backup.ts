@@ -1,7 +1,4 @@
 /** Reads the keys and the history of a backup, without a cluster. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { KeyRange, StateReader } from "@caucus/kv";
 import { isNeededToRead } from "@caucus/kv/internal";
 import { openStorage } from "@caucus/storage";
@@ -11,30 +8,27 @@ import { type BackupSummary, readBackup } from "./read-backup.ts";
 /** Nothing has to survive a full disk here. A small reserve also keeps the database's buffers small. */
 const RESERVE_BYTES: number = 32 * 1_024 * 1_024;
 
+export type BackupState = StateReader;
+
 /**
- * Verifies the whole backup, and then calls `read` with a state that has the keys of `range`. Large values
- * are stored apart from their keys, so they go through a private temporary database. Throws like `readBackup`.
+ * Verifies the whole backup, and then calls `read` with a state that has the keys of `ranges`. Large values are
+ * stored apart from their keys, so they go through a database in the empty `directory`. Throws like `readBackup`.
  */
 export async function withBackupState<Result>(
   source: AsyncIterable<Uint8Array>,
-  range: KeyRange,
-  read: (state: StateReader, backup: BackupSummary) => Promise<Result>,
+  { directory, ranges }: { readonly directory: string; readonly ranges: readonly KeyRange[] },
+  read: (state: BackupState, backup: BackupSummary) => Promise<Result>,
 ): Promise<Result> {
-  const directory = await mkdtemp(join(tmpdir(), "caucus-backup-"));
+  const storage = await openStorage({ directory, label: 1, reserveBytes: RESERVE_BYTES });
   try {
-    const storage = await openStorage({ directory, label: 1, reserveBytes: RESERVE_BYTES });
-    try {
-      const builder = new ClusterBuilder(storage);
-      const backup = await readBackup(source, async (records) => {
-        const needed = records.filter(({ key }) => isNeededToRead(range, key));
-        if (needed.length > 0) await builder.put(needed);
-      });
-      await builder.install(backup);
-      return await read(storage.stateStore, backup);
-    } finally {
-      await storage.close();
-    }
+    const builder = new ClusterBuilder(storage);
+    const backup = await readBackup(source, async (records) => {
+      const needed = records.filter(({ key }) => ranges.some((one) => isNeededToRead(one, key)));
+      if (needed.length > 0) await builder.put(needed);
+    });
+    await builder.install(backup);
+    return await read(storage.stateStore, backup);
   } finally {
-    await rm(directory, { recursive: true, force: true });
+    await storage.close();
   }
 }

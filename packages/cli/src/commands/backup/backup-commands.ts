@@ -1,8 +1,5 @@
 /** `caucus backup`, and its `verify`, `show` and `status`. */
 import { existsSync, realpathSync, statSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
 import type { BackupOptions, Client } from "@caucus/client";
 import { type BackupSummary, readBackup, readManifest, restoreBackup } from "@caucus/node";
@@ -12,6 +9,7 @@ import { ExitError, isDiskFull } from "../../framework/command/exit-codes.ts";
 import { editDistance } from "../../framework/command/nearest-name.ts";
 import { controlProblem } from "../../framework/command/parse-value.ts";
 import { createProgressBar, withProgress } from "../../framework/progress-bar.ts";
+import { withTemporaryFolder } from "../../framework/temporary-folder.ts";
 import { dateText } from "../auth/auth-text.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
@@ -193,14 +191,10 @@ async function rehearse(
   source: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<BackupSummary> {
-  const directory = await mkdtemp(join(tmpdir(), "caucus-verify-")).catch((thrown) =>
-    unwritable("TMPDIR", thrown),
+  const restored = await withTemporaryFolder("caucus-verify-", (directory) =>
+    restoreBackup(source, { directory, label: 1 }, { signal }),
   );
-  try {
-    return (await restoreBackup(source, { directory, label: 1 }, { signal })).backup;
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  return restored.backup;
 }
 
 export const SHOW_COMMAND: CliCommand = defineCommand<{ readonly json: boolean }>({

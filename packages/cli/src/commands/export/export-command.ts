@@ -1,5 +1,4 @@
 /** `caucus export`: the keys of a prefix at one revision, without those that would not last. */
-import type { ListEntry } from "@caucus/client";
 import {
   type ByteSink,
   type CliCommand,
@@ -11,7 +10,7 @@ import { createProgressBar } from "../../framework/progress-bar.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { BACKUP_OPTION, withKeySource } from "../undo/backup-option.ts";
-import type { KeySource } from "../undo/key-source.ts";
+import { type KeySource, lastingOf, type Selection } from "../undo/key-source.ts";
 import { keysText, lineOf } from "./key-lines.ts";
 
 interface ExportFlags extends ClientFlags {
@@ -43,10 +42,11 @@ export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
     timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, doc: "How long to wait for each page of keys." },
   },
   async run(flags, context) {
-    const { backup, prefix = "" } = flags;
-    await withKeySource({ backup, client: clientOf(flags), prefix }, context, async (source) => {
+    const selection = { prefix: flags.prefix ?? "" };
+    const options = { backup: flags.backup, client: clientOf(flags), selections: [selection] };
+    await withKeySource(options, context, async (source) => {
       const revision = await resolveRevision(flags.revision, source, context);
-      await exportKeys(source, revision ?? (await source.latest()), context);
+      await exportKeys(source, selection, revision ?? (await source.latest(selection)), context);
     });
     return "ok";
   },
@@ -54,6 +54,7 @@ export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
 
 async function exportKeys(
   source: KeySource,
+  selection: Selection,
   revision: number,
   { stderr, stdout }: CommandContext,
 ): Promise<void> {
@@ -61,7 +62,7 @@ async function exportKeys(
   const lasts = lastingOf(source);
   const bar = createProgressBar({ sink: stderr });
   try {
-    for await (const entries of source.pages(revision)) {
+    for await (const entries of source.pages(selection, revision)) {
       const lines: string[] = [];
       for (const entry of entries) if (await lasts(entry)) lines.push(lineOf(entry));
       await writeWhole(stdout, lines.join(""));
@@ -88,14 +89,4 @@ async function writeWhole(stdout: ByteSink, text: string): Promise<void> {
         `the export can't be written (${systemCode(failure)})`,
       );
   }
-}
-
-/** A session that has ended since the revision, or that the client may not see, may be one that deletes its keys. */
-function lastingOf(source: KeySource): (entry: ListEntry) => boolean | Promise<boolean> {
-  const releases = new Map<string, Promise<boolean>>();
-  return ({ holder, lease }) => {
-    if (holder === undefined || lease !== undefined) return lease === undefined;
-    if (!releases.has(holder)) releases.set(holder, source.releasesKeys(holder));
-    return releases.get(holder) ?? false;
-  };
 }

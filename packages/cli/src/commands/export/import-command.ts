@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { CaucusError, printable } from "@caucus/base";
 import { isOfBolt, SIGNATURE_BYTES } from "@caucus/base/internal";
+import type { Client } from "@caucus/client";
 import {
   type CliCommand,
   type CommandContext,
@@ -18,8 +19,15 @@ import { createProgressBar, type ProgressBar } from "../../framework/progress-ba
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
 import { print, printLines, shownValue } from "../client/output.ts";
+import { clusterSource } from "../undo/key-source.ts";
+import {
+  applyReview,
+  CONTROLLERS_STOPPED_OPTION,
+  KubernetesWrites,
+} from "../undo/kubernetes-guard.ts";
 import { FORMATS, type Format, type Input, readInput } from "./import-formats.ts";
 import { checkedKeys, type ImportedKey } from "./imported-keys.ts";
+import { KubernetesRoots } from "./into-kubernetes.ts";
 import {
   BATCH_KEYS_MAX,
   type BatchOptions,
@@ -44,6 +52,7 @@ interface ImportFlags extends ClientFlags, FenceFlags, FromEtcdFlags, FromConsul
   readonly format: Format | "auto";
   readonly prefix: string | undefined;
   readonly existing: Existing;
+  readonly controllersStopped: boolean;
   readonly dryRun: boolean;
 }
 
@@ -59,7 +68,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
   about: [
     'Reads lines such as {"key":"a","value":"1"} (ndjson), the output of etcdctl get -w json, consul kv export or /v1/kv/?recurse, or a file of settings. Nested names are joined with /, and values are stored as they are written.',
     "Everything is checked before anything is written; only ndjson from a pipe is checked as it is read.",
-    `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done. If it fails, it says how far it came, and can be repeated with --existing keep.`,
+    `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done: stop the programs that own the keys first. If it fails, it says how far it came, and can be repeated with --existing keep.`,
     "With --from-etcd, it moves a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and the command can be repeated. It exits with 11 if etcd was written to meanwhile.",
     "With --data-dir, FILE is a snapshot of etcd, perhaps compressed with gzip, or the data directory of a stopped member. Users, roles and passwords move from both, and from a running etcd if it is asked as root. The import prints the command that starts the new node.",
     "--from-consul does the same for Consul. It copies the keys with their flags, the ACLs with the secrets of their tokens, and the nodes that run no agent with their services and checks, and lists what it leaves behind.",
@@ -86,6 +95,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
       settableBy: "flag",
       doc: "What to do about a key that exists already. With refuse, the import stops and exits with 11.",
     },
+    controllersStopped: CONTROLLERS_STOPPED_OPTION,
     dryRun: {
       type: "flag",
       settableBy: "flag",
@@ -113,8 +123,13 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     const lock = fenceOf(flags);
     const bar = createProgressBar({ sink: context.stderr });
     try {
-      const { input, keys, total } = await checkedInput(file, flags, context, bar);
+      const { input, keys, objects, total } = await checkedInput(file, flags, context, bar);
       bar.end();
+      const client = clientOf(flags);
+      const kubernetes = new KubernetesRoots(client);
+      const inUse = await Promise.all([...objects.roots].map((root) => kubernetes.isInUse(root)));
+      if (inUse.includes(true))
+        applyReview(await objects.review(clusterSource(client)), flags, context);
       const note = (text: string): void => {
         bar.end();
         context.stderr.write(`caucus: note: ${printable(text)}\n`);
@@ -122,8 +137,20 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
       for (const line of input.notes.lines) note(line);
       if (total === 0)
         note("the input has no keys; check the address and the prefix that it was read from");
-      const watched = input.kind === "stream" ? noticingBase64(keys, note) : keys;
-      const job = { keys: watched, total, bar, lock, existing: flags.existing, unit: input.unit };
+      const isUnchecked = total === undefined && !flags.controllersStopped && !flags.dryRun;
+      const allowed = isUnchecked ? kubernetes.refuseIn(keys) : keys;
+      const watched = input.kind === "stream" ? noticingBase64(allowed, note) : allowed;
+      const { existing } = flags;
+      const job = {
+        keys: watched,
+        total,
+        bar,
+        client,
+        kubernetes,
+        lock,
+        existing,
+        unit: input.unit,
+      };
       await (flags.dryRun ? rehearse : write)(job, flags, context);
       return "ok";
     } finally {
@@ -195,6 +222,13 @@ interface Job extends BatchOptions {
   /** Undefined for a pipe. */
   readonly total: number | undefined;
   readonly bar: ProgressBar;
+  readonly client: Client;
+  readonly kubernetes: KubernetesRoots;
+}
+
+interface CheckedInput extends Pick<Job, "keys" | "total"> {
+  readonly input: Input;
+  readonly objects: KubernetesWrites;
 }
 
 async function checkedInput(
@@ -202,22 +236,24 @@ async function checkedInput(
   { existing, format, prefix = "" }: ImportFlags,
   { stdin }: CommandContext,
   bar: ProgressBar,
-): Promise<Pick<Job, "keys" | "total"> & { readonly input: Input }> {
+): Promise<CheckedInput> {
   const open = (): Promise<Input> =>
     readInput(file === "-" ? stdin() : chunksOf(file), file, format);
   // In lines of keys, --existing also says which of two with the same key counts.
   const keysOf = ({ keys, kind, unit }: Input): Job["keys"] =>
     checkedKeys(keys, { unit, prefix, mayRepeat: kind === "stream" && existing !== "refuse" });
+  const objects = new KubernetesWrites();
   try {
     const input = await open();
     const isReadOnce = input.kind === "stream" && (file === "-" || !(await stat(file)).isFile());
-    if (isReadOnce) return { input, keys: keysOf(input), total: undefined };
+    if (isReadOnce) return { input, keys: keysOf(input), objects, total: undefined };
     let total = 0;
-    for await (const _ of keysOf(input)) {
+    for await (const { key, value } of keysOf(input)) {
+      objects.add(key.toString(), value, existing === "overwrite");
       if (++total % BATCH_KEYS_MAX === 0)
         bar.update(total, undefined, `checked ${keysText(total)}`);
     }
-    return { input, keys: keysOf(input.kind === "whole" ? input : await open()), total };
+    return { input, keys: keysOf(input.kind === "whole" ? input : await open()), objects, total };
   } catch (thrown) {
     const name = file === "-" ? "standard input" : JSON.stringify(file);
     const code = systemCode(thrown);
@@ -234,11 +270,11 @@ async function* chunksOf(file: string): AsyncGenerator<Uint8Array> {
 
 async function write(job: Job, flags: ImportFlags, context: CommandContext): Promise<void> {
   // Within a session, a transaction can be sent again when the leader changes.
-  const session = await clientOf(flags).session();
+  const session = await job.client.session();
   const counts = { imported: 0, kept: 0 };
   let last: ImportedKey | undefined;
   try {
-    for await (const batch of batchesOf(job.keys)) {
+    for await (const batch of batchesOf(job.keys, job.kubernetes)) {
       const kept = await writeBatch(session, batch, job);
       counts.kept += kept;
       counts.imported += batch.length - kept;
@@ -282,12 +318,11 @@ async function rehearse(
   flags: ImportFlags,
   { stderr, stdout }: CommandContext,
 ): Promise<void> {
-  const client = clientOf(flags);
   let count = 0;
   let refused: ImportedKey | undefined;
   async function* plan(): AsyncGenerator<Planned> {
     for await (const batch of batchesOf(job.keys)) {
-      const exists = await probeBatch(client, batch, job);
+      const exists = await probeBatch(job.client, batch, job);
       for (const [at, one] of batch.entries()) {
         const action = exists[at] ? job.existing : "create";
         if (action === "refuse") refused ??= one;

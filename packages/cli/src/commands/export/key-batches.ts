@@ -3,6 +3,7 @@ import type { TxnBody, TxnConditionBody, TxnOperationBody } from "@caucus/api";
 import { type Keys, VALUE_BYTES_MAX, type WriteOptions } from "@caucus/client";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import type { ImportedKey, Unit } from "./imported-keys.ts";
+import type { KubernetesRoots } from "./into-kubernetes.ts";
 
 /** A key takes up to three of the 1,024 conditions and operations of a transaction. */
 export const BATCH_KEYS_MAX = 250;
@@ -14,20 +15,23 @@ export function isBatchFull(keys: number, bytes: number): boolean {
   return keys === BATCH_KEYS_MAX || bytes >= VALUE_BYTES_MAX / 2;
 }
 
-/** No batch has a key twice, which a transaction would refuse. */
+/** No batch has a key twice, which a transaction would refuse. A key of Kubernetes ends its batch. */
 export async function* batchesOf(
   lines: AsyncIterable<ImportedKey>,
+  kubernetes?: KubernetesRoots,
 ): AsyncGenerator<readonly ImportedKey[]> {
   const batch = new Map<string, ImportedKey>();
   let bytes = 0;
+  let hasObject = false;
   for await (const line of lines) {
     const name = line.key.toString("latin1");
-    if (isBatchFull(batch.size, bytes) || batch.has(name)) {
+    if (isBatchFull(batch.size, bytes) || batch.has(name) || hasObject) {
       yield [...batch.values()];
       batch.clear();
       bytes = 0;
     }
     batch.set(name, line);
+    hasObject = (await kubernetes?.has(line)) ?? false;
     bytes += line.key.length + line.value.length;
   }
   if (batch.size > 0) yield [...batch.values()];

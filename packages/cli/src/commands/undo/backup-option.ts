@@ -11,17 +11,20 @@ export const BACKUP_OPTION: PathOption = {
   doc: "Reads the past from this backup, or from standard input for -. It is verified whole first. The keys that are asked for are unpacked into a private folder of TMPDIR.",
 };
 
+interface SourceOptions {
+  readonly backup: string | undefined;
+  readonly client: Client;
+  /** Of a backup, only these keys can be read. */
+  readonly selections: readonly Selection[];
+}
+
 /** Calls `read` with the backup if there is one, and otherwise with the cluster. */
 export async function withKeySource<Result>(
-  {
-    backup,
-    client,
-    ...selection
-  }: Selection & { readonly backup: string | undefined; readonly client: Client },
+  { backup, client, selections }: SourceOptions,
   context: CommandContext,
   read: (source: KeySource) => Promise<Result>,
 ): Promise<Result> {
-  if (backup === undefined) return read(clusterSource(client, selection));
+  if (backup === undefined) return read(clusterSource(client));
   // It loads the database, which no other command of a client needs.
-  return (await import("./backup-source.ts")).withBackupSource(backup, selection, context, read);
+  return (await import("./backup-source.ts")).withBackupSource(backup, selections, context, read);
 }

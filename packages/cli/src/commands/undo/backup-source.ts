@@ -1,8 +1,16 @@
+/** A backup as a source of keys and their past. */
 import { isUtf8 } from "node:buffer";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ListEntry } from "@caucus/client";
-import { type KeyEntry, keyAfter, prefixEnd } from "@caucus/node";
 import {
+  type BackupSummary,
+  type KeyEntry,
+  type KeyRange,
+  keyAfter,
+  prefixEnd,
+} from "@caucus/node";
+import {
+  type BackupState,
   FIND_REVISION,
   LIST_CHANGES,
   readConsulSession,
@@ -14,6 +22,7 @@ import type { CommandContext } from "../../framework/command/command.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import { timeText } from "../../framework/command/given-time.ts";
 import { withLeastMemory } from "../../framework/garbage-collector.ts";
+import { withTemporaryFolder } from "../../framework/temporary-folder.ts";
 import { bytesWithProgress, interruptible } from "../backup/interruptible.ts";
 import type { KeySource, Selection } from "./key-source.ts";
 
@@ -23,53 +32,66 @@ const PAGE_KEYS = 100;
 /** A signal fails `read`, so that the unpacked keys are removed. */
 export function withBackupSource<Result>(
   file: string,
-  { isExact, prefix }: Selection,
+  selections: readonly Selection[],
   context: CommandContext,
   read: (source: KeySource) => Promise<Result>,
 ): Promise<Result> {
-  const first = new TextEncoder().encode(prefix);
-  const range = { from: first, to: isExact ? keyAfter(first) : prefixEnd(first) };
   const unpack = (signal: AbortSignal): Promise<Result> =>
-    withBackupState(bytesWithProgress(file, context, signal), range, (state, backup) =>
-      read({
-        origin: backup.cluster,
-        latest: async () => backup.revision,
-        async revisionAt(time) {
-          if (Number(time) > backup.createdAtMs)
-            throw new ExitError(
-              "usage",
-              `the backup ends at ${timeText(backup.createdAtMs)}, before ${timeText(Number(time))}; without a time, its last revision is read`,
-            );
-          const { dateMs, revision } = runInPlace(FIND_REVISION, state, Number(time));
-          return { revision, timeMs: dateMs };
-        },
-        async *pages(revision) {
-          for (let from: Uint8Array | undefined = range.from; from; await nextTurn(0, { signal })) {
-            const { entries, next } = readList(state, { from, to: range.to }, PAGE_KEYS, {
-              revision,
-            });
-            yield entries.map(listEntryOf);
-            from = next;
-          }
-        },
-        async *changes(revision, until) {
-          let from = revision === undefined ? undefined : { revision, part: 0 };
-          do {
-            const page = runInPlace(LIST_CHANGES, state, { range, from, until });
-            yield* page.revisions.map(({ changes, dateMs, revision, user }) => ({
-              revision,
-              timeMs: dateMs || undefined,
-              user: user || undefined,
-              changes: changes.map(({ key, kind }) => ({ type: kind, ...keyOf(key) })),
-            }));
-            from = await nextTurn(page.next, { signal });
-          } while (from !== undefined);
-        },
-        releasesKeys: async (holder) =>
-          readConsulSession(state, holder)?.consulSession.behavior === "release",
-      }),
+    withTemporaryFolder("caucus-backup-", (directory) =>
+      withBackupState(
+        bytesWithProgress(file, context, signal),
+        { directory, ranges: selections.map(rangeOf) },
+        (state, backup) => read(sourceOf(state, backup, signal)),
+      ),
     );
   return withLeastMemory(context.environment["NODE_OPTIONS"], () => interruptible(unpack));
+}
+
+function sourceOf(state: BackupState, backup: BackupSummary, signal: AbortSignal): KeySource {
+  return {
+    backup,
+    latest: async () => backup.revision,
+    async revisionAt(time) {
+      const query = typeof time === "object" && "from" in time ? time : Number(time);
+      const { dateMs, revision } = runInPlace(FIND_REVISION, state, query);
+      // The last revisions of a backup can be later than the request for it.
+      const endMs = Math.max(backup.createdAtMs, dateMs);
+      if (typeof query === "number" && query > endMs && revision === backup.revision)
+        throw new ExitError(
+          "usage",
+          `the backup ends at ${timeText(endMs)}, before ${timeText(query)}; without a time, its last revision is read`,
+        );
+      return { revision, timeMs: dateMs };
+    },
+    async *pages(selection, revision) {
+      const range = rangeOf(selection);
+      for (let from: Uint8Array | undefined = range.from; from; await nextTurn(0, { signal })) {
+        const { entries, next } = readList(state, { from, to: range.to }, PAGE_KEYS, { revision });
+        yield entries.map(listEntryOf);
+        from = next;
+      }
+    },
+    async *changes(selection, revision, until) {
+      let from = revision === undefined ? undefined : { revision, part: 0 };
+      do {
+        const page = runInPlace(LIST_CHANGES, state, { range: rangeOf(selection), from, until });
+        yield* page.revisions.map(({ changes, dateMs, revision, user }) => ({
+          revision,
+          timeMs: dateMs || undefined,
+          user: user || undefined,
+          changes: changes.map(({ key, kind }) => ({ type: kind, ...keyOf(key) })),
+        }));
+        from = await nextTurn(page.next, { signal });
+      } while (from !== undefined);
+    },
+    releasesKeys: async (holder) =>
+      readConsulSession(state, holder)?.consulSession.behavior === "release",
+  };
+}
+
+function rangeOf({ isExact, prefix }: Selection): KeyRange {
+  const from = new TextEncoder().encode(prefix);
+  return { from, to: isExact ? keyAfter(from) : prefixEnd(from) };
 }
 
 function listEntryOf({ key, record }: KeyEntry): ListEntry {

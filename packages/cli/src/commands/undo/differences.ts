@@ -2,8 +2,8 @@
 import { printable } from "@caucus/base";
 import type { ListEntry } from "@caucus/client";
 import { shownValue } from "../client/output.ts";
+import type { Pages } from "./key-source.ts";
 
-type Pages = AsyncIterable<readonly ListEntry[]>;
 export type KeyName = Pick<ListEntry, "key" | "keyEncoding">;
 
 /** A side is undefined if the key did not exist there. */
@@ -17,23 +17,31 @@ const CONTEXT_CHARACTERS = 20;
 
 /** Keys differ in their values, their flags, their leases or their holders, but not in their revisions. */
 export async function* differences(older: Pages, newer: Pages): AsyncGenerator<Difference> {
-  const [left, right] = [entriesOf(older), entriesOf(newer)];
-  let [old, fresh] = [(await left.next()).value, (await right.next()).value];
-  while (old !== undefined || fresh !== undefined) {
-    const order = old && fresh ? Buffer.compare(keyBytes(old), keyBytes(fresh)) : old ? -1 : 1;
-    const [before, after] = [order <= 0 ? old : undefined, order >= 0 ? fresh : undefined];
+  for await (const [before, after] of paired(entriesOf(older), entriesOf(newer))) {
     const { key, keyEncoding } = (before ?? after) as ListEntry;
     if (COMPARED.some((field) => before?.[field] !== after?.[field]))
       yield { key, keyEncoding, before, after };
-    if (before !== undefined) old = (await left.next()).value;
-    if (after !== undefined) fresh = (await right.next()).value;
+  }
+}
+
+/** Each key of two sorted sequences, with what either of them has for it. */
+export async function* paired<Left extends KeyName, Right extends KeyName>(
+  left: AsyncGenerator<Left, undefined>,
+  right: AsyncGenerator<Right, undefined>,
+): AsyncGenerator<readonly [Left | undefined, Right | undefined]> {
+  let [one, other] = [(await left.next()).value, (await right.next()).value];
+  while (one !== undefined || other !== undefined) {
+    const order = one && other ? Buffer.compare(keyBytes(one), keyBytes(other)) : one ? -1 : 1;
+    yield [order <= 0 ? one : undefined, order >= 0 ? other : undefined];
+    if (order <= 0) one = (await left.next()).value;
+    if (order >= 0) other = (await right.next()).value;
   }
 }
 
 const ATTACHED = ["flags", "lease", "holder"] as const;
 const COMPARED = ["value", "encoding", ...ATTACHED] as const;
 
-async function* entriesOf(pages: Pages): AsyncGenerator<ListEntry, undefined> {
+export async function* entriesOf(pages: Pages): AsyncGenerator<ListEntry, undefined> {
   for await (const page of pages) yield* page;
 }
 

@@ -2,16 +2,13 @@
 import { CaucusError } from "@caucus/base";
 import type { Client, WriteOptions } from "@caucus/client";
 import { isBatchFull } from "../export/key-batches.ts";
+import { entriesOf, paired } from "./differences.ts";
+import type { KeySource, Pages, Selection } from "./key-source.ts";
+import { kubernetesRootOf } from "./kubernetes-object.ts";
 import type { Progress, RevertPlan } from "./revert-plan.ts";
-import { operationOf, type Step } from "./revert-steps.ts";
+import { hasValue, operationOf, type Step, valueOfStep } from "./revert-steps.ts";
 
-/**
- * Kubernetes takes a revision for the change of one object. A client of its API server whose watch ends within
- * a revision resumes after it, and never learns of the other objects. These are its prefix and OpenShift's.
- */
-const OF_KUBERNETES = /^\/(registry|kubernetes\.io|openshift\.io)\//;
-
-/** The same plan always gives the same batches. */
+/** The same plan always gives the same batches. Each object of Kubernetes has one of its own. */
 export async function* batchesOf(plan: RevertPlan): AsyncGenerator<readonly Step[]> {
   let batch: Step[] = [];
   let bytes = 0;
@@ -21,7 +18,8 @@ export async function* batchesOf(plan: RevertPlan): AsyncGenerator<readonly Step
     // A key is named twice, and JSON may take six bytes for each of its own.
     bytes +=
       2 * Buffer.byteLength(JSON.stringify(step.key)) + Buffer.byteLength(step.put?.value ?? "");
-    const isLast = plan.state.isOneByOne || OF_KUBERNETES.test(step.key);
+    const isLast =
+      plan.state.isOneByOne || kubernetesRootOf(step.key, valueOfStep(step)) !== undefined;
     if (!isLast && !isBatchFull(batch.length, bytes)) continue;
     yield batch;
     [batch, bytes] = [[], 0];
@@ -30,14 +28,14 @@ export async function* batchesOf(plan: RevertPlan): AsyncGenerator<readonly Step
 }
 
 /**
- * Yields after each transaction the steps whose keys have changed since the plan was made. The plan keeps
- * the session, so a transaction that was under way at an interruption counts once.
+ * Yields after each transaction. The plan keeps the session, so a transaction that was under way at an
+ * interruption counts once.
  */
 export async function* executePlan(
   plan: RevertPlan,
   client: Client,
   lock: WriteOptions["lock"],
-): AsyncGenerator<readonly Step[]> {
+): AsyncGenerator<void> {
   const begin = async (): Promise<void> =>
     plan.save({ ...plan.state, session: await openSession(client) });
   let isInherited = plan.state.session !== undefined;
@@ -60,10 +58,26 @@ export async function* executePlan(
       conflicts: conflicts + changed.length,
       session: session && { id: session.id, sequence: session.sequence + 1 },
     });
-    yield changed;
+    yield;
   }
   // A session that can't be closed expires.
   if (plan.state.session) await client.sessions.close(plan.state.session.id).catch(() => {});
+}
+
+/** The steps whose keys don't have now what the plan wanted to write. */
+export async function* unmetSteps(
+  plan: RevertPlan,
+  present: KeySource,
+  selections: readonly Selection[],
+): AsyncGenerator<Step> {
+  async function* pages(): Pages {
+    for (const selection of selections)
+      yield* present.pages(selection, await present.latest(selection));
+  }
+  for await (const [step, entry] of paired(plan.steps(), entriesOf(pages()))) {
+    if (step === undefined || step.action === "leave") continue;
+    if (!hasValue(entry, step.put) || entry?.lease !== undefined) yield step;
+  }
 }
 
 const TRANSIENT = /^(timeout|unavailable|no_leader|overloaded|rate_limited)$/;

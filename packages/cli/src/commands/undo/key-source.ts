@@ -4,24 +4,40 @@ import type { Client, ListEntry, RevisionChanges } from "@caucus/client";
 
 const PAGE_KEYS = 1_000;
 
+export type Pages = AsyncIterable<readonly ListEntry[]>;
+
+/** With `isExact`, the prefix is a whole key. */
+export type Selection = { readonly prefix: string; readonly isExact?: boolean };
+
 export interface KeySource extends Pick<Client, "revisionAt"> {
-  /** The cluster that a backup is of. */
-  readonly origin?: string;
-  latest(): Promise<number>;
+  /** What a backup says about itself. */
+  readonly backup?: { readonly cluster: string; readonly digest: string };
+  latest(selection: Selection): Promise<number>;
   /** In byte order. */
-  pages(revision: number): AsyncIterable<readonly ListEntry[]>;
-  changes(from: number | undefined, until: number | undefined): AsyncIterable<RevisionChanges>;
+  pages(selection: Selection, revision: number): Pages;
+  changes(
+    selection: Selection,
+    from: number | undefined,
+    until: number | undefined,
+  ): AsyncIterable<RevisionChanges>;
   /** Whether the keys of this session of Consul are known to outlast it. */
   releasesKeys(holder: string): Promise<boolean>;
 }
 
-export type Selection = { readonly prefix: string; readonly isExact?: boolean };
-
-export function clusterSource(client: Client, { isExact, prefix }: Selection): KeySource {
+export function clusterSource(client: Client): KeySource {
   return {
     revisionAt: client.revisionAt,
-    latest: async () => (await client.list(prefix, { limit: 1 })).revision ?? 0,
-    async *pages(revision) {
+    // A token may have the permission for one key, but not for the prefix of that name.
+    latest: async ({ isExact, prefix }) =>
+      (await (isExact ? client.retention() : client.list(prefix, { limit: 1 }))).revision ?? 0,
+    async *pages({ isExact, prefix }, revision) {
+      if (isExact) {
+        const found = await client.get(prefix, { revision });
+        if (found === undefined) return;
+        const { flags, holder, lease } = found;
+        yield [{ ...found, key: prefix, keyEncoding: "utf-8", flags, holder, lease }];
+        return;
+      }
       let last: ListEntry | undefined;
       do {
         const from = { after: last?.key, afterEncoding: last?.keyEncoding };
@@ -35,7 +51,8 @@ export function clusterSource(client: Client, { isExact, prefix }: Selection): K
         last = page.more ? page.entries.at(-1) : undefined;
       } while (last !== undefined);
     },
-    changes: (from, until) => client.changes(isExact ? { key: prefix } : prefix, { from, until }),
+    changes: ({ isExact, prefix }, from, until) =>
+      client.changes(isExact ? { key: prefix } : prefix, { from, until }),
     releasesKeys: (holder) =>
       client.leases
         .show(String(BigInt(`0x${holder.replaceAll("-", "").slice(0, 16)}`)), { limit: 1 })
@@ -47,4 +64,22 @@ export function clusterSource(client: Client, { isExact, prefix }: Selection): K
               : Promise.reject(thrown),
         ),
   };
+}
+
+/** Whether a key stays until somebody deletes it. */
+export type Lasting = (entry: ListEntry) => boolean | Promise<boolean>;
+
+/** A session that has ended since the revision, or that the client may not see, may be one that deletes its keys. */
+export function lastingOf(source: KeySource): Lasting {
+  const releases = new Map<string, Promise<boolean>>();
+  return ({ holder, lease }) => {
+    if (holder === undefined || lease !== undefined) return lease === undefined;
+    if (!releases.has(holder)) releases.set(holder, source.releasesKeys(holder));
+    return releases.get(holder) ?? false;
+  };
+}
+
+/** For a selection that has no key on either side of a comparison, which is mostly a typing mistake. */
+export function noKeyText({ isExact, prefix }: Selection): string {
+  return `no key ${isExact ? "is named" : "begins with"} ${JSON.stringify(prefix)}, then or now`;
 }

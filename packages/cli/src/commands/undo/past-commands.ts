@@ -5,16 +5,23 @@ import { type CliCommand, defineCommand } from "../../framework/command/command.
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import { timeText } from "../../framework/command/given-time.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
+import {
+  type GivenRevision,
+  historyText,
+  resolveRevision,
+  revisionOption,
+  revisionText,
+} from "../client/given-revision.ts";
 import { printLines } from "../client/output.ts";
 import { keysText } from "../export/key-lines.ts";
 import { BACKUP_OPTION, withKeySource } from "./backup-option.ts";
 import { type Difference, differences, keyText, transitionText } from "./differences.ts";
-import { clusterSource } from "./key-source.ts";
+import { clusterSource, noKeyText, type Pages, type Selection } from "./key-source.ts";
 
 interface SpanFlags extends ClientFlags {
   readonly since: GivenRevision | undefined;
   readonly until: GivenRevision | undefined;
+  readonly exact: boolean;
   readonly backup: string | undefined;
 }
 
@@ -23,11 +30,17 @@ const PREFIX = {
   doc: "Only keys that start with this. Default: all keys.",
   optional: true,
 } as const;
+const EXACT = { type: "flag", settableBy: "flag", doc: "Only the key PREFIX itself." } as const;
 const PAGE_TIMEOUT = { ...CLIENT_SCHEMA.timeoutMs, doc: "How long to wait for each page." };
+
+function selectionOf(prefix: string, { exact }: SpanFlags): Selection {
+  if (exact && prefix === "") throw new ExitError("usage", "--exact needs a key");
+  return { prefix, isExact: exact };
+}
 
 type Line = Omit<RevisionChanges, "changes"> & RevisionChanges["changes"][number];
 
-export const CHANGES: CliCommand = defineCommand<SpanFlags & { readonly exact: boolean }>({
+export const CHANGES: CliCommand = defineCommand<SpanFlags>({
   name: "kv changes",
   otherWords: ["log", "blame"],
   summary: "lists when the keys of a prefix were changed, and by whom",
@@ -38,39 +51,38 @@ export const CHANGES: CliCommand = defineCommand<SpanFlags & { readonly exact: b
   schema: {
     since: revisionOption("Lists the changes after this.", "all that are kept"),
     until: revisionOption("Lists the changes up to this.", "the latest revision"),
-    exact: { type: "flag", settableBy: "flag", doc: "Only the key PREFIX itself." },
+    exact: EXACT,
     backup: BACKUP_OPTION,
     ...CLIENT_SCHEMA,
     timeoutMs: PAGE_TIMEOUT,
   },
   async run(flags, context, [prefix = ""]) {
-    const { backup, exact: isExact } = flags;
-    if (isExact && prefix === "") throw new ExitError("usage", "--exact needs a key");
-    await withKeySource(
-      { backup, client: clientOf(flags), isExact, prefix },
-      context,
-      async (source) => {
-        const since = await resolveRevision(flags.since, source, context);
-        const until = await resolveRevision(flags.until, source, context);
-        async function* lines(): AsyncGenerator<Line> {
-          let isEmpty = true;
-          for await (const { changes, ...revision } of source.changes(since && since + 1, until)) {
-            isEmpty = false;
-            for (const change of changes) yield { ...revision, ...change };
-          }
-          if (isEmpty) context.stderr.write("the history has no such changes\n");
+    const selection = selectionOf(prefix, flags);
+    const options = { backup: flags.backup, client: clientOf(flags), selections: [selection] };
+    await withKeySource(options, context, async (source) => {
+      const since = await resolveRevision(flags.since, source, context);
+      const until = await resolveRevision(flags.until, source, context);
+      async function* lines(): AsyncGenerator<Line> {
+        let isEmpty = true;
+        for await (const found of source.changes(selection, since && since + 1, until)) {
+          isEmpty = false;
+          const { changes, ...revision } = found;
+          for (const change of changes) yield { ...revision, ...change };
         }
-        await printLines(
-          context.stdout,
-          flags,
-          lines(),
-          ({ revision, timeMs, type, user = "-", ...key }) =>
-            [revision, timeMs ? timeText(timeMs) : "-", printable(user), type, keyText(key)].join(
-              "  ",
-            ),
-        );
-      },
-    );
+        if (isEmpty) context.stderr.write("the history has no such changes\n");
+        const begin = since === undefined && !flags.json && (await historyText(source));
+        if (begin) context.stderr.write(`${begin}\n`);
+      }
+      await printLines(
+        context.stdout,
+        flags,
+        lines(),
+        ({ revision, timeMs, type, user = "-", ...key }) =>
+          [revision, timeMs ? timeText(timeMs) : "-", printable(user), type, keyText(key)].join(
+            "  ",
+          ),
+      );
+    });
     return "ok";
   },
 });
@@ -89,6 +101,7 @@ export const DIFF: CliCommand = defineCommand<SpanFlags>({
       "The state of the cluster that is compared with it.",
       "the latest revision",
     ),
+    exact: EXACT,
     backup: BACKUP_OPTION,
     ...CLIENT_SCHEMA,
     timeoutMs: PAGE_TIMEOUT,
@@ -97,20 +110,31 @@ export const DIFF: CliCommand = defineCommand<SpanFlags>({
     const [{ backup }, client] = [flags, clientOf(flags)];
     if (flags.since === undefined && backup === undefined)
       throw new ExitError("usage", 'name the past, as in --since "10m ago" or --backup FILE');
-    const present = clusterSource(client, { prefix });
-    await withKeySource({ backup, client, prefix }, context, async (past) => {
-      const since = (await resolveRevision(flags.since, past, context)) ?? (await past.latest());
+    const [present, selection] = [clusterSource(client), selectionOf(prefix, flags)];
+    await withKeySource({ backup, client, selections: [selection] }, context, async (past) => {
+      const since =
+        (await resolveRevision(flags.since, past, context)) ?? (await past.latest(selection));
       const until =
-        (await resolveRevision(flags.until, present, context)) ?? (await present.latest());
+        (await resolveRevision(flags.until, present, context)) ?? (await present.latest(selection));
+      let hasKeys = false;
+      async function* noticed(pages: Pages): Pages {
+        for await (const page of pages) {
+          hasKeys ||= page.length > 0;
+          yield page;
+        }
+      }
       async function* lines(): AsyncGenerator<Difference & { readonly type: string }> {
         let count = 0;
-        for await (const each of differences(past.pages(since), present.pages(until))) {
+        const older = noticed(past.pages(selection, since));
+        for await (const each of differences(older, noticed(present.pages(selection, until)))) {
           count++;
           yield { type: each.after ? (each.before ? "changed" : "created") : "deleted", ...each };
         }
-        const of = past.origin === undefined ? "" : ` of the backup (cluster ${past.origin})`;
+        if (!hasKeys) context.stderr.write(`${printable(noKeyText(selection))}\n`);
+        const of =
+          past.backup === undefined ? "" : ` of the backup (cluster ${past.backup.cluster})`;
         context.stderr.write(
-          `revision ${until} differs from revision ${since}${of} in ${keysText(count)}\n`,
+          `revision ${until} differs from ${await revisionText(past, since)}${of} in ${keysText(count)}\n`,
         );
       }
       await printLines(context.stdout, flags, lines(), (each) =>

@@ -1,48 +1,37 @@
 /** `caucus kv revert`: plans, shows, asks, and then writes. */
-import { resolve } from "node:path";
 import { CaucusError, printable } from "@caucus/base";
-import type { Client, Transport } from "@caucus/client";
-import {
-  type CliCommand,
-  type CommandContext,
-  defineCommand,
-} from "../../framework/command/command.ts";
+import type { Transport } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, type ExitName, exitNameOf } from "../../framework/command/exit-codes.ts";
 import { createProgressBar } from "../../framework/progress-bar.ts";
 import { bytesOf, firstLine, interruptible } from "../backup/interruptible.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
-import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
+import { revisionOption } from "../client/given-revision.ts";
 import { printLines } from "../client/output.ts";
 import { keysText } from "../export/key-lines.ts";
-import { BACKUP_OPTION, withKeySource } from "./backup-option.ts";
-import { differences } from "./differences.ts";
-import { batchesOf, executePlan } from "./execute-plan.ts";
+import { BACKUP_OPTION } from "./backup-option.ts";
+import { choosePlan, type PlanFlags, type Planning } from "./choose-plan.ts";
+import { batchesOf, executePlan, unmetSteps } from "./execute-plan.ts";
 import { clusterSource } from "./key-source.ts";
-import { planPath, RevertPlan } from "./revert-plan.ts";
-import { type Step, stepOf, stepText } from "./revert-steps.ts";
+import { applyReview, CONTROLLERS_STOPPED_OPTION, KubernetesWrites } from "./kubernetes-guard.ts";
+import { planPath, type RevertPlan } from "./revert-plan.ts";
+import { type Step, stepText, valueOfStep } from "./revert-steps.ts";
 
 /** More lines would push the question's context off the screen. */
 const SHOWN_WRITES_MAX = 40;
 
-interface RevertFlags extends ClientFlags, FenceFlags {
-  readonly to: GivenRevision | undefined;
-  readonly backup: string | undefined;
-  readonly otherCluster: boolean;
+interface RevertFlags extends ClientFlags, FenceFlags, PlanFlags {
   readonly all: boolean;
-  readonly oneByOne: boolean;
+  readonly exact: boolean;
+  readonly controllersStopped: boolean;
   readonly dryRun: boolean;
   readonly yes: boolean;
   readonly planDir: string | undefined;
 }
 
-interface Run {
+interface Run extends Planning {
   readonly flags: RevertFlags;
-  readonly context: CommandContext;
-  readonly prefix: string;
-  readonly client: Client;
-  readonly cluster: string;
-  readonly signal: AbortSignal;
 }
 
 export const REVERT: CliCommand = defineCommand<RevertFlags>({
@@ -51,10 +40,18 @@ export const REVERT: CliCommand = defineCommand<RevertFlags>({
   summary: "makes the keys of a prefix equal to their past",
   about: [
     "Shows what it would do, and asks. Then it makes ordinary writes under your rights, so watchers see them, and they can be reverted too. Keys get their old values and flags.",
-    "It leaves keys that have or had a lease or a lock, and lists them. It also leaves keys that have changed since it looked, and then exits with 11.",
-    "Many keys take several transactions, so others can see a revert that is half done. After an interruption, the same command resumes its plan, with the same revisions.",
+    "Stop the programs that own the keys first. Many keys take several transactions, so those programs could act on a revert that is half done, or go on with what they have cached.",
+    "It leaves keys with a lease or a lock, and keys that have changed since it looked, and lists them. It exits with 11 if a key has changed, or was permanent and is not restored.",
+    "After an interruption, the same command resumes its plan, if it still means the same revision and backup. Otherwise --resume does.",
   ],
-  positionals: [{ name: "PREFIX", doc: "Reverts the keys that start with this.", optional: true }],
+  positionals: [
+    {
+      name: "PREFIX",
+      doc: "Reverts the keys that start with this. Several prefixes make one plan.",
+      optional: true,
+      isRest: true,
+    },
+  ],
   schema: {
     to: revisionOption("The past to go back to.", "the last revision of --backup", "revision"),
     backup: BACKUP_OPTION,
@@ -64,6 +61,13 @@ export const REVERT: CliCommand = defineCommand<RevertFlags>({
       doc: "Takes a backup of another cluster, such as the one that this one was restored from.",
     },
     all: { type: "flag", settableBy: "flag", doc: "Reverts all keys, instead of a PREFIX." },
+    exact: { type: "flag", settableBy: "flag", doc: "Reverts only the key PREFIX itself." },
+    resume: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Finishes the plan of an interrupted revert of these keys, instead of --to and --backup.",
+    },
+    controllersStopped: CONTROLLERS_STOPPED_OPTION,
     oneByOne: {
       type: "flag",
       settableBy: "flag",
@@ -86,19 +90,37 @@ export const REVERT: CliCommand = defineCommand<RevertFlags>({
       doc: "How long to wait for each page and each transaction.",
     },
   },
-  async run(flags, context, [prefix = ""]) {
-    checkFlags(flags, prefix);
+  async run(flags, context, prefixes) {
+    checkFlags(flags, prefixes);
+    const selections = selectionsOf(prefixes, flags.exact);
     const connected = await connect(flags);
-    return interruptible((signal) => revert({ flags, context, prefix, signal, ...connected }));
+    return interruptible((signal) => revert({ flags, context, selections, signal, ...connected }));
   },
 });
 
-function checkFlags(flags: RevertFlags, prefix: string): void {
+function selectionsOf(prefixes: readonly string[], isExact: boolean): Run["selections"] {
+  const isWithinAnother = (prefix: string): boolean =>
+    !isExact && prefixes.some((other) => other !== prefix && prefix.startsWith(other));
+  const [first = { prefix: "" }, ...others] = [...new Set(prefixes)]
+    .filter((prefix) => !isWithinAnother(prefix))
+    .sort((one, other) => Buffer.compare(Buffer.from(one), Buffer.from(other)))
+    .map((prefix) => ({ prefix, isExact }));
+  return [first, ...others];
+}
+
+function checkFlags(flags: RevertFlags, prefixes: readonly string[]): void {
   fenceOf(flags);
   // An empty variable in a script must not revert everything.
-  if (flags.all !== (prefix === ""))
+  if (flags.all ? prefixes.join("") !== "" : prefixes.length === 0 || prefixes.includes(""))
     throw new ExitError("usage", "give either a PREFIX that is not empty, or --all");
-  if (flags.to === undefined && flags.backup === undefined)
+  if (flags.all && flags.exact) throw new ExitError("usage", "--exact needs a key, not --all");
+  const namesPast = (flags.to ?? flags.backup) !== undefined;
+  if (flags.resume && namesPast)
+    throw new ExitError(
+      "usage",
+      "--resume takes the past from the plan: leave out --to and --backup",
+    );
+  if (!flags.resume && !namesPast)
     throw new ExitError("usage", 'name the past, as in --to "10m ago" or --backup FILE');
   if (flags.otherCluster && flags.backup === undefined)
     throw new ExitError("usage", "--other-cluster has no effect without --backup");
@@ -128,105 +150,51 @@ async function connect(flags: RevertFlags): Promise<Pick<Run, "client" | "cluste
 }
 
 async function revert(run: Run): Promise<ExitName> {
-  const { cluster, context, flags, prefix } = run;
-  const path = planPath(cluster, prefix, flags.planDir, context.environment);
-  const found = await RevertPlan.find(path);
-  if (found !== undefined) {
-    const { done, request } = found.state;
-    if (request !== requestOf(flags))
-      throw new ExitError(
-        "refused",
-        `a revert of this prefix was interrupted: resume it with ${printable(request)}, or delete its plan, the folder ${path}`,
-      );
-    context.stderr.write(
-      `resuming the plan ${path}, of which ${keysText(done)} ${done === 1 ? "is" : "are"} done; delete that folder to begin anew\n`,
-    );
-  }
-  const plan = found ?? (await draft(run, path));
+  const { cluster, context, flags, selections } = run;
+  const path = planPath(cluster, selections, flags.planDir, context.environment);
+  const plan = await choosePlan(run, path);
+  const isResumed = plan.path === path;
   try {
-    const writes = await show(run, plan);
-    if (flags.dryRun || writes === 0) return "ok";
-    if (!flags.yes) await ask(run);
-    if (found === undefined) await plan.adopt(path);
-    return await execute(run, plan, writes);
+    const { counts } = plan.state;
+    const writes = counts.create + counts.overwrite + counts.delete;
+    const unrestored = await show(run, plan, writes);
+    if (writes > 0) await warnOfOwners(run, plan);
+    if (flags.dryRun || writes === 0) context.stderr.write("nothing was written\n");
+    if (flags.dryRun) return "ok";
+    if (writes > 0 && !flags.yes) await ask(run);
+    if (writes > 0 && !isResumed) await plan.adopt(path);
+    const changed = writes > 0 ? await execute(run, plan, writes, isResumed) : 0;
+    if (changed + unrestored === 0) return "ok";
+    context.stderr.write(
+      `the revert is incomplete: it has not restored ${keysText(changed + unrestored)}, listed above\n`,
+    );
+    return "conditionFailed";
   } finally {
     if (plan.path !== path) await plan.remove();
   }
 }
 
-function requestOf({ backup, oneByOne, to }: RevertFlags): string {
-  const given = { "--backup": backup === "-" ? backup : backup && resolve(backup), "--to": to };
-  return Object.entries(given)
-    .flatMap(([name, value]) => (value === undefined ? [] : `${name} ${JSON.stringify(value)}`))
-    .concat(oneByOne ? ["--one-by-one"] : [])
-    .join(" ");
-}
-
-function draft(
-  { client, cluster, context, flags, prefix, signal }: Run,
-  path: string,
-): Promise<RevertPlan> {
-  return withKeySource({ backup: flags.backup, client, prefix }, context, async (past) => {
-    if ((past.origin ?? cluster) !== cluster && !flags.otherCluster)
-      throw new ExitError(
-        "refused",
-        `the backup is of cluster ${past.origin}, but this is ${printable(cluster)}; --other-cluster takes it anyway`,
-      );
-    const present = clusterSource(client, { prefix });
-    const pastRevision = (await resolveRevision(flags.to, past, context)) ?? (await past.latest());
-    const seenRevision = await present.latest();
-    const bar = createProgressBar({ sink: context.stderr });
-    let read = 0;
-    async function* counted<Page extends readonly unknown[]>(
-      pages: AsyncIterable<Page>,
-    ): AsyncGenerator<Page> {
-      for await (const page of pages) {
-        signal.throwIfAborted();
-        read += page.length;
-        bar.update(read, undefined, `comparing: ${read} records read`);
-        yield page;
-      }
-    }
-    async function* steps(): AsyncGenerator<Step> {
-      for await (const each of differences(
-        counted(past.pages(pastRevision)),
-        counted(present.pages(seenRevision)),
-      ))
-        yield stepOf(each);
-    }
-    const head = {
-      request: requestOf(flags),
-      pastRevision,
-      seenRevision,
-      isOneByOne: flags.oneByOne,
-    };
-    return RevertPlan.draft(path, head, steps()).finally(() => bar.end());
-  });
-}
-
-/** Returns the number of keys that the whole plan writes. */
+/** Returns how many permanent keys the plan leaves. */
 async function show(
   { context: { stderr, stdout }, flags, signal }: Run,
   plan: RevertPlan,
+  writes: number,
 ): Promise<number> {
-  const { counts, done, pastRevision, seenRevision } = plan.state;
-  const writes = counts.create + counts.overwrite + counts.delete;
+  const { counts, done, pastRevision, pastText, seenRevision } = plan.state;
   const shownMax = flags.dryRun || flags.json ? writes : SHOWN_WRITES_MAX;
-  async function* shown(): AsyncGenerator<Step> {
-    let count = 0;
-    for await (const step of plan.remaining()) {
-      signal.throwIfAborted();
-      if (step.action === "leave" || count++ < shownMax) yield step;
-    }
+  let unrestored = 0;
+  let count = 0;
+  for await (const step of plan.remaining()) {
+    signal.throwIfAborted();
+    if (step.wasPermanent) unrestored++;
+    if (step.action === "leave" || count++ < shownMax)
+      await printLines(stdout, flags, [step], stepText);
   }
-  await printLines(stdout, flags, shown(), stepText);
   if (writes - done > shownMax)
     stderr.write(`… and ${writes - done - shownMax} more, which --dry-run lists\n`);
   const sums = Object.entries(counts).map(([action, count]) => `${action} ${count}`);
-  const of = flags.backup === undefined ? "" : " of the backup";
-  stderr.write(
-    `from revision ${seenRevision} back to revision ${pastRevision}${of}: ${sums.join(", ")}\n`,
-  );
+  const past = printable(`${pastText ?? `revision ${pastRevision}`}`);
+  stderr.write(`from revision ${seenRevision} back to ${past}: ${sums.join(", ")}\n`);
   for await (const first of batchesOf(plan)) {
     if (first.length < writes)
       stderr.write(
@@ -234,8 +202,19 @@ async function show(
       );
     break;
   }
-  if (flags.dryRun || writes === 0) stderr.write("nothing was written\n");
-  return writes;
+  return unrestored;
+}
+
+/** Only Kubernetes can be recognized, and held to this advice. */
+async function warnOfOwners({ client, context, flags }: Run, plan: RevertPlan): Promise<void> {
+  const writes = new KubernetesWrites();
+  // The objects that an earlier run has written may still be waiting for their owners.
+  for await (const step of plan.steps())
+    if (step.action !== "leave") writes.add(step.key, valueOfStep(step), step.action !== "create");
+  applyReview(await writes.review(clusterSource(client)), flags, context);
+  context.stderr.write(
+    "stop the programs that own these keys first: they may act on a revert that is half done, or overwrite it with what they have cached\n",
+  );
 }
 
 async function ask({ context, signal }: Run): Promise<void> {
@@ -247,45 +226,53 @@ async function ask({ context, signal }: Run): Promise<void> {
   );
 }
 
+/** Returns how many keys have changed since the plan was made, and are therefore not as it wanted. */
 async function execute(
-  { client, context: { stderr, stdout }, flags, signal }: Run,
+  { client, context: { stderr, stdout }, flags, selections, signal }: Run,
   plan: RevertPlan,
   writes: number,
-): Promise<ExitName> {
+  isResumed: boolean,
+): Promise<number> {
   const bar = createProgressBar({ sink: stderr });
-  const isFirstRun = plan.state.session === undefined;
+  let changed = 0;
   try {
-    for await (const changed of executePlan(plan, client, fenceOf(flags))) {
-      if (changed.length > 0) bar.end();
-      const detail = "it has changed since the plan was made";
-      await printLines(
-        stdout,
-        flags,
-        changed.map((step): Step => ({ ...step, action: "leave", detail, put: undefined })),
-        stepText,
-      );
+    for await (const _ of executePlan(plan, client, fenceOf(flags))) {
       bar.update(plan.state.done, writes, `reverted ${keysText(plan.state.done)}`);
       if (signal.aborted) throw new ExitError("interrupted", "interrupted");
     }
+    bar.end();
+    // What an earlier run wrote may be long gone, and a key that failed its condition may be right anyway.
+    if (isResumed || plan.state.conflicts > 0)
+      for await (const step of unmetSteps(plan, clusterSource(client), selections)) {
+        signal.throwIfAborted();
+        changed++;
+        const detail = "it has changed since the plan was made";
+        const left: Step = { ...step, action: "leave", detail, put: undefined };
+        await printLines(stdout, flags, [left], stepText);
+      }
   } catch (thrown) {
-    const { message, outcome } = CaucusError.from(thrown);
-    const isUntouched = isFirstRun && plan.state.done === 0 && outcome !== "unknown";
+    const { code, message, outcome } = CaucusError.from(thrown);
+    const isUntouched = !isResumed && plan.state.done === 0 && outcome !== "unknown";
     if (isUntouched) await plan.remove();
     const state = isUntouched
       ? "nothing was written"
-      : `${plan.state.done} of ${writes} keys are done; the same command resumes the plan`;
+      : `${plan.state.done} of ${writes} keys are done; to finish the plan, give --resume in place of --to and --backup`;
+    const advice =
+      code === "quota_exceeded"
+        ? "; a revert can need more than its result does, so raise that quota until it is done"
+        : "";
     throw new ExitError(
       signal.aborted ? "interrupted" : exitNameOf(thrown),
-      `${message} (${state})`,
+      `${message}${advice} (${state})`,
       thrown,
     );
   } finally {
     bar.end();
   }
   await plan.remove();
-  const { conflicts, counts, seenRevision } = plan.state;
+  const { counts, seenRevision } = plan.state;
   stderr.write(
-    `reverted ${keysText(writes - conflicts)}, and left ${conflicts + counts.leave}; to undo this, revert --to ${seenRevision}\n`,
+    `reverted ${keysText(writes - changed)}, and left ${changed + counts.leave}; to undo this, revert --to ${seenRevision}\n`,
   );
-  return conflicts === 0 ? "ok" : "conditionFailed";
+  return changed;
 }

@@ -4,12 +4,13 @@
  */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { mkdir, mkdtemp, open, rename, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, open, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
 import type { Environment } from "../../framework/config/read-environment.ts";
 import { readTextFile } from "../../framework/text-file.ts";
+import type { Selection } from "./key-source.ts";
 import type { Step } from "./revert-steps.ts";
 
 const FORMAT = 1;
@@ -19,7 +20,11 @@ const WRITE_CHARACTERS: number = 256 * 1_024;
 export interface PlanHead {
   /** The options that named the past, as they were typed. */
   readonly request: string;
+  /** Absent without a backup, and in a plan of 0.6.0. */
+  readonly backupDigest?: string | undefined;
   readonly pastRevision: number;
+  /** That revision with its date, for people. Absent in a plan of 0.6.0. */
+  readonly pastText?: string;
   readonly seenRevision: number;
   /** Whether each key gets a revision of its own. */
   readonly isOneByOne: boolean;
@@ -39,25 +44,30 @@ interface PlanState extends PlanHead, Progress {
   readonly sha256: string;
 }
 
-/** A prefix of a cluster has one plan, so the same command finds it again. */
+/** The same keys of a cluster have one plan, so the same command finds it again. */
 export function planPath(
   cluster: string,
-  prefix: string,
+  selections: readonly [Selection, ...Selection[]],
   given: string | undefined,
   { HOME, LOCALAPPDATA, XDG_STATE_HOME }: Environment,
 ): string {
   const root = XDG_STATE_HOME || (HOME && join(HOME, ".local", "state")) || LOCALAPPDATA;
   const directory = given ?? (root && join(root, "caucus"));
   if (!directory) throw new ExitError("usage", "the plan needs --plan-dir, or the variable HOME");
-  const name = createHash("sha256").update(`${cluster}\n${prefix}`).digest("hex").slice(0, 16);
+  // One prefix keeps the name that 0.6.0 gave its plan.
+  const [{ isExact, prefix }, other] = selections;
+  const keys = isExact || other ? JSON.stringify(selections) : `\n${prefix}`;
+  const name = createHash("sha256").update(`${cluster}${keys}`).digest("hex").slice(0, 16);
   return join(directory, `revert-${name}`);
 }
 
 export class RevertPlan {
+  readonly madeAtMs: number;
   #path: string;
   #state: PlanState;
 
-  private constructor(path: string, state: PlanState) {
+  private constructor(path: string, state: PlanState, madeAtMs: number) {
+    this.madeAtMs = madeAtMs;
     this.#path = path;
     this.#state = state;
   }
@@ -93,14 +103,8 @@ export class RevertPlan {
       throw thrown;
     }
     const sha256 = hash.digest("hex");
-    return new RevertPlan(folder, {
-      format: FORMAT,
-      ...head,
-      counts,
-      sha256,
-      done: 0,
-      conflicts: 0,
-    });
+    const state = { format: FORMAT, ...head, counts, sha256, done: 0, conflicts: 0 };
+    return new RevertPlan(folder, state, Date.now());
   }
 
   /** The plan of a run that was interrupted, if there is one. */
@@ -111,8 +115,9 @@ export class RevertPlan {
       const state: PlanState = JSON.parse(text);
       const hash = createHash("sha256");
       for await (const bytes of createReadStream(join(path, STEPS_FILE))) hash.update(bytes);
-      if (state.format === FORMAT && state.sha256 === hash.digest("hex"))
-        return new RevertPlan(path, state);
+      const { mtimeMs } = await stat(join(path, STEPS_FILE));
+      if (isWhole(state) && state.sha256 === hash.digest("hex"))
+        return new RevertPlan(path, state, Math.floor(mtimeMs));
     } catch (thrown) {
       if (text === undefined)
         return systemCode(thrown) === "ENOENT" ? undefined : cannotWrite(path, thrown);
@@ -132,8 +137,13 @@ export class RevertPlan {
   }
 
   /** The steps that are not done, with all that leave a key. */
-  async *remaining(): AsyncGenerator<Step> {
-    let skipped = this.#state.done;
+  remaining(): AsyncGenerator<Step, undefined> {
+    return this.steps(this.#state.done);
+  }
+
+  /** In the order of their keys, without the first `from` of those that write. */
+  async *steps(from = 0): AsyncGenerator<Step, undefined> {
+    let skipped = from;
     let rest = "";
     // readline would read ahead of a slow consumer, and end a line at U+2028.
     for await (const text of createReadStream(join(this.#path, STEPS_FILE), "utf8")) {
@@ -168,6 +178,22 @@ export class RevertPlan {
   remove(): Promise<void> {
     return rm(this.#path, { recursive: true, force: true });
   }
+}
+
+/** The digest covers only the steps, and somebody may have edited the other file. */
+function isWhole(state: PlanState): boolean {
+  const { conflicts, counts, done, pastRevision, seenRevision, session } = state;
+  const numbers = [conflicts, done, pastRevision, seenRevision, counts.leave];
+  const writes = counts.create + counts.overwrite + counts.delete;
+  return (
+    state.format === FORMAT &&
+    typeof state.request === "string" &&
+    [
+      ...numbers,
+      writes - done,
+      ...(session === undefined ? [] : [session.id, session.sequence]),
+    ].every((number) => Number.isSafeInteger(number) && number >= 0)
+  );
 }
 
 async function writePrivate(

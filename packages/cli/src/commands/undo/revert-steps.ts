@@ -2,6 +2,7 @@
 import type { TxnOperationBody } from "@caucus/api";
 import type { ListEntry } from "@caucus/client";
 import { type Difference, type KeyName, keyText, transitionText } from "./differences.ts";
+import type { Lasting } from "./key-source.ts";
 
 export interface Step extends KeyName {
   readonly action: "create" | "overwrite" | "delete" | "leave";
@@ -10,6 +11,8 @@ export interface Step extends KeyName {
   /** What the key must still have; 0 if it did not exist. */
   readonly modRevision: number;
   readonly put?: Pick<ListEntry, "encoding" | "flags" | "value"> | undefined;
+  /** Marks a key that is left although it was permanent, so that the revert falls short. */
+  readonly wasPermanent?: true | undefined;
 }
 
 /** Consul's clients mark locks and semaphores so. A semaphore's key lists its holders, but has none itself. */
@@ -18,21 +21,47 @@ const LOCK_FLAGS: readonly (string | undefined)[] = [
   `${0xe0f69a2baa414de0n}`,
 ];
 
-export function stepOf({ after: present, before: past, key, keyEncoding }: Difference): Step {
+/** Undefined if only a holder has gone, which no revert brings back. */
+export async function stepOf(
+  { after: present, before: past, key, keyEncoding }: Difference,
+  lasts: { readonly past: Lasting; readonly present: Lasting },
+): Promise<Step | undefined> {
   const seen = { key, keyEncoding, modRevision: present?.modRevision ?? 0 };
-  const why = whyLeft(present, "has") ?? whyLeft(past, "had");
-  if (why !== undefined) return { action: "leave", ...seen, detail: why };
-  const detail = transitionText(present, past);
-  if (past === undefined) return { action: "delete", ...seen, detail };
-  const put = { value: past.value, encoding: past.encoding, flags: past.flags };
+  const put = past && { value: past.value, encoding: past.encoding, flags: past.flags };
+  const wasPermanent = past !== undefined && !isLock(past) && (await lasts.past(past));
+  const why = whyLeft(present, "has") ?? (wasPermanent ? undefined : whyLeft(past, "had"));
+  if (why !== undefined) {
+    const isIntact = present && hasValue(present, put) && (await lasts.present(present));
+    const short = wasPermanent && !isIntact;
+    const detail = short ? `${why}, so its permanent value is not restored` : why;
+    return { action: "leave", ...seen, detail, wasPermanent: short || undefined };
+  }
+  if (hasValue(present, put)) return undefined;
+  const detail = transitionText(present, past && { ...past, holder: undefined });
+  if (put === undefined) return { action: "delete", ...seen, detail };
   return { action: present ? "overwrite" : "create", ...seen, detail, put };
+}
+
+/** Whether a key has this value and these flags, or both are missing. */
+export function hasValue(entry: ListEntry | undefined, put: Step["put"]): boolean {
+  return (["value", "encoding", "flags"] as const).every(
+    (field) => entry?.[field] === put?.[field],
+  );
 }
 
 /** The claims to our locks and to etcd's are keys with a lease. */
 function whyLeft(entry: ListEntry | undefined, verb: string): string | undefined {
   if (entry?.lease !== undefined) return `it ${verb} a lease`;
   if (entry?.holder !== undefined) return `it ${verb} a session of Consul as its holder`;
-  return LOCK_FLAGS.includes(entry?.flags) ? `it ${verb} the flags of a lock of Consul` : undefined;
+  return entry && isLock(entry) ? `it ${verb} the flags of a lock of Consul` : undefined;
+}
+
+function isLock({ flags }: ListEntry): boolean {
+  return LOCK_FLAGS.includes(flags);
+}
+
+export function valueOfStep({ put }: Step): Buffer | undefined {
+  return put && Buffer.from(put.value, put.encoding);
 }
 
 export function stepText(step: Step): string {

@@ -1,7 +1,6 @@
 /** `caucus import FILE --data-dir DIR`: makes the first node of a new cluster from a snapshot of etcd. */
 import { existsSync } from "node:fs";
-import { type FileHandle, mkdtemp, open, rm, stat } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -11,6 +10,7 @@ import { EtcdDatabase, spool } from "@caucus/etcd/internal";
 import { replayStore } from "@caucus/node/internal";
 import type { CommandContext } from "../../../framework/command/command.ts";
 import type { Exit } from "../../../framework/command/exit-codes.ts";
+import { makeTemporaryFolder } from "../../../framework/temporary-folder.ts";
 import { bytesOf } from "../../backup/interruptible.ts";
 import { print } from "../../client/output.ts";
 import { etcdReport, etcdReportText } from "./etcd-report.ts";
@@ -30,7 +30,7 @@ export async function importEtcdFile(
     );
   const path = [join(given, "member/snap/db"), join(given, "snap/db")].find(existsSync) ?? given;
   // Only a database can tell what is left of each key, so a dry run makes one too.
-  const scratch = dryRun ? await mkdtemp(join(tmpdir(), "caucus-import-")) : undefined;
+  const scratch = dryRun ? await makeTemporaryFolder("caucus-import-") : undefined;
   const directory = scratch ?? resolve(dataDir ?? "");
   const place = { source: path, directory };
   const report = await moving(

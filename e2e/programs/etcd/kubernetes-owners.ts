@@ -1,0 +1,198 @@
+/** The manual's recipe undoes three deletions of objects with owners, each in a namespace of its own. */
+import assert from "node:assert/strict";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { eventually } from "@caucus/base/testing";
+import { runCommand } from "@caucus/cli/internal";
+import type { Example } from "../example.ts";
+import { START_MS_MAX, type Stage } from "../stage.ts";
+import { runRecipe } from "../undo-recipe.ts";
+
+type Kubectl = (line: string) => Promise<string>;
+
+const MISTAKES = {
+  deleted: "kubectl delete statefulset db -n deleted",
+  orphaned: "kubectl delete statefulset db -n orphaned --cascade=orphan",
+  app: "kubectl delete namespace app",
+};
+const NAMESPACES = Object.keys(MISTAKES);
+const KINDS = "sts,controllerrevisions,pods,pvc,secrets,configmaps,serviceaccounts,services,notes";
+const STORAGE = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+const LABELS = { app: "db" };
+const REPLICAS = [0, 1, 2];
+
+const object = (apiVersion: string, kind: string, metadata: object, spec?: object) => ({
+  apiVersion,
+  kind,
+  metadata,
+  spec,
+});
+
+const NOTES = object(
+  "apiextensions.k8s.io/v1",
+  "CustomResourceDefinition",
+  { name: "notes.example.com" },
+  {
+    group: "example.com",
+    scope: "Namespaced",
+    names: { plural: "notes", kind: "Note" },
+    versions: [
+      { name: "v1", served: true, storage: true, schema: { openAPIV3Schema: { type: "object" } } },
+    ],
+  },
+);
+
+function workloadOf(namespace: string): object[] {
+  const volumeOf = (n: number) => ({
+    accessModes: STORAGE.accessModes,
+    capacity: STORAGE.resources.requests,
+    csi: { driver: "none.example.com", volumeHandle: `${namespace}-${n}` },
+    claimRef: { namespace, name: `data-db-${n}` },
+  });
+  const set = {
+    replicas: REPLICAS.length,
+    podManagementPolicy: "Parallel",
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" },
+    selector: { matchLabels: LABELS },
+    template: {
+      metadata: { labels: LABELS },
+      spec: { containers: [{ name: "db", image: "none" }] },
+    },
+    volumeClaimTemplates: [{ metadata: { name: "data" }, spec: STORAGE }],
+  };
+  return [
+    object("v1", "Namespace", { name: namespace }),
+    ...REPLICAS.map((n) =>
+      object("v1", "PersistentVolume", { name: `${namespace}-${n}` }, volumeOf(n)),
+    ),
+    object("v1", "Service", { name: "db", namespace }, { ports: [{ port: 80 }] }),
+    object("apps/v1", "StatefulSet", { name: "db", namespace }, set),
+  ];
+}
+
+function dependentsOf(namespace: string, uid: string): object[] {
+  const ownerReferences = [{ apiVersion: "apps/v1", kind: "StatefulSet", name: "db", uid }];
+  return [
+    ...Array.from({ length: 10 }, (_, n) =>
+      object("v1", "Secret", { name: `key-${n}`, namespace, ownerReferences }),
+    ),
+    object("example.com/v1", "Note", { name: "note", namespace, ownerReferences }),
+  ];
+}
+
+class Namespaces {
+  readonly #stage: Stage;
+  readonly #kubectl: Kubectl;
+
+  constructor(stage: Stage, kubectl: Kubectl) {
+    this.#stage = stage;
+    this.#kubectl = kubectl;
+  }
+
+  async create(items: readonly object[]): Promise<void> {
+    const list = JSON.stringify({ apiVersion: "v1", kind: "List", items });
+    await this.#kubectl(`kubectl create -f ${await this.#stage.write("objects.json", list)}`);
+  }
+
+  /** A line for each object, with its uid, those of its owners, and whether it is being deleted. */
+  async lines(): Promise<string[]> {
+    const columns = "namespace name uid ownerReferences[*].uid deletionTimestamp"
+      .split(" ")
+      .map((field) => `A:.metadata.${field}`);
+    const printed = await this.#kubectl(
+      `kubectl get namespaces,pv,${KINDS} -A --no-headers -o 'custom-columns=A:.kind,${columns},A:.status.phase'`,
+    );
+    const isOurs = new RegExp(`^\\w+ (<none> )?(${NAMESPACES.join("|")})(-\\d)? `);
+    return printed
+      .replace(/ +/g, " ")
+      .split("\n")
+      .filter((line) => isOurs.test(line));
+  }
+
+  until(what: string, holds: (lines: string[]) => unknown): Promise<unknown> {
+    return eventually(what, async () => holds(await this.lines()), START_MS_MAX);
+  }
+
+  async fill(): Promise<string[]> {
+    await this.create([
+      NOTES,
+      object("v1", "Namespace", { name: "app-dev" }),
+      ...NAMESPACES.flatMap(workloadOf),
+    ]);
+    await this.#kubectl(
+      "kubectl wait --for=condition=Established --timeout=300s crd/notes.example.com",
+    );
+    for (const namespace of NAMESPACES) {
+      const uid = await this.#kubectl(
+        `kubectl get sts db -n ${namespace} -o jsonpath={.metadata.uid}`,
+      );
+      await this.create(dependentsOf(namespace, uid));
+    }
+    await this.until("all pods exist, and all claims are bound and owned", (lines) => {
+      const count = (pattern: RegExp) => lines.filter((line) => pattern.test(line)).length;
+      const owned = /^PersistentVolumeClaim .* [\w-]{36} [\w-]{36} <none> Bound/;
+      assert.deepEqual(
+        [/^Pod /, owned, /^PersistentVolume .*Bound/, /^ConfigMap /].map(count),
+        [9, 9, 9, 3],
+      );
+    });
+    return this.lines();
+  }
+
+  /** The garbage collector takes the first orphan with all that it finds at its start, and the second after them. */
+  async awaitCollector(): Promise<void> {
+    for (const _ of [1, 2]) {
+      await this.create(dependentsOf("default", "no-such-uid"));
+      await eventually(
+        "the garbage collector has run",
+        async () => (await this.#kubectl("kubectl get secrets,notes -o name")) === "",
+        START_MS_MAX,
+      );
+    }
+  }
+}
+
+export async function undoesDeletionsOfOwners(
+  stage: Stage,
+  example: Example,
+  kubectl: Kubectl,
+): Promise<void> {
+  const environment = {
+    CAUCUS_ENDPOINT: `127.0.0.1:${example.portBase}`,
+    XDG_STATE_HOME: stage.folder,
+  };
+  const kv = (line: string) =>
+    runCommand(["kv", ...line.split(" "), "--timeout-ms=60000"], { environment });
+  const namespaces = new Namespaces(stage, kubectl);
+  const good = await namespaces.fill();
+  const { revision } = JSON.parse((await kv("retention --json")).out);
+  await kubectl(Object.values(MISTAKES).join("\n"));
+  await namespaces.until("the dependents of the deleted set are gone", (lines) =>
+    lines.every((line) => !/^(Pod|Secret|PersistentVolumeClaim|Note) deleted /.test(line)),
+  );
+  await kubectl("kubectl create secret generic later -n app-dev");
+
+  const refused = await kv(`revert /registry/ --to ${revision} --yes`);
+  assert.equal(refused.code, 7, refused.err);
+  const alone = await kv(`revert /registry/secrets/orphaned/ --to ${revision} --dry-run`);
+  assert.equal(alone.err.match(/would delete .* its owner StatefulSet db/g)?.length, 10, alone.err);
+
+  await stage.write("stop-controllers", "");
+  await example.script.saw(/controller manager is stopped/);
+  for (const namespace of NAMESPACES) {
+    const printed = await runRecipe("Under Kubernetes", stage.folder, {
+      ...environment,
+      namespace,
+      revision,
+    });
+    assert.doesNotMatch(printed, /would delete|not checked/);
+  }
+  await rm(join(stage.folder, "stop-controllers"));
+  await namespaces.awaitCollector();
+  await namespaces.until(
+    "the volumes are bound again",
+    (lines) => !/Released|Lost/.test(`${lines}`),
+  );
+  assert.deepEqual(await namespaces.lines(), good);
+  await kubectl("kubectl get secret later -n app-dev");
+}
