@@ -215,3 +215,32 @@ test(
     await compareRandomCalls(stage, [original.address, etcd.address, restored]);
   }),
 );
+
+test(
+  "a password that etcd stores for a user with --no-password is refused by its copies too",
+  withPrograms(["etcd", "etcdctl", "openssl"], async ({ folder }) => {
+    const guard = await makeCertificates(folder, { root: ["/CN=root"] });
+    await using etcd = await startEtcd(folder, "https", guard);
+    const tls = certificateFlags(folder, "root", "cacert cert key").join(" ");
+    const etcdctl = (address: string): string => `etcdctl --endpoints=https://${address} ${tls}`;
+    await shell(`set -e; ctl="${etcdctl(etcd.address)}"
+      $ctl user add root:secret; $ctl user add machine --no-password
+      echo secret | $ctl user passwd machine --interactive=false
+      $ctl user grant-role root root; $ctl user grant-role machine root
+      $ctl auth enable; $ctl snapshot save ${folder}/snapshot.db`);
+    const assertOnlyRoot = async (address: string): Promise<void> => {
+      const readAs = (user: string) => shell(`${etcdctl(address)} --user=${user}:secret get a`);
+      await eventually("root is served", () => readAs("root"));
+      await assert.rejects(readAs("machine"), /authentication failed/);
+    };
+    await assertOnlyRoot(etcd.address);
+    const access = certificateFlags(folder, "root", "etcd-ca-file etcd-cert-file etcd-key-file");
+    const live = [`--from-etcd=https://${etcd.address}`, ...access];
+    for (const [name, source] of Object.entries({ file: [`${folder}/snapshot.db`], live })) {
+      const { out } = await runCommand(["import", ...source, `--data-dir=${folder}/${name}`]);
+      const address = await freeAddress();
+      await using _copy = await startAsPrinted(out, folder, address);
+      await assertOnlyRoot(address);
+    }
+  }),
+);

@@ -6,7 +6,7 @@
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
-import type { Permission } from "./rpc_pb.ts";
+import type { Permission, UserAddRequest_Options } from "./rpc_pb.ts";
 import { file_rpc } from "./rpc_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file database.proto.
  */
 export const file_database: GenFile = /*@__PURE__*/
-  fileDesc("Cg5kYXRhYmFzZS5wcm90bxIMZXRjZGRhdGFiYXNlIiYKC1N0b3JlZExlYXNlEgoKAklEGAEgASgDEgsKA1RUTBgCIAEoAyI7CgpTdG9yZWRVc2VyEgwKBG5hbWUYASABKAwSEAoIcGFzc3dvcmQYAiABKAwSDQoFcm9sZXMYAyADKAkiSQoKU3RvcmVkUm9sZRIMCgRuYW1lGAEgASgMEi0KC3Blcm1pc3Npb25zGAIgAygLMhguZXRjZHNlcnZlcnBiLlBlcm1pc3Npb25iBnByb3RvMw", [file_rpc]);
+  fileDesc("Cg5kYXRhYmFzZS5wcm90bxIMZXRjZGRhdGFiYXNlIiYKC1N0b3JlZExlYXNlEgoKAklEGAEgASgDEgsKA1RUTBgCIAEoAyJyCgpTdG9yZWRVc2VyEgwKBG5hbWUYASABKAwSEAoIcGFzc3dvcmQYAiABKAwSDQoFcm9sZXMYAyADKAkSNQoHb3B0aW9ucxgEIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5Vc2VyQWRkUmVxdWVzdC5PcHRpb25zIkkKClN0b3JlZFJvbGUSDAoEbmFtZRgBIAEoDBItCgtwZXJtaXNzaW9ucxgCIAMoCzIYLmV0Y2RzZXJ2ZXJwYi5QZXJtaXNzaW9uYgZwcm90bzM", [file_rpc]);
 
 /**
  * @generated from message etcddatabase.StoredLease
@@ -56,6 +56,11 @@ export type StoredUser = Message<"etcddatabase.StoredUser"> & {
    * @generated from field: repeated string roles = 3;
    */
   roles: string[];
+
+  /**
+   * @generated from field: etcdserverpb.UserAddRequest.Options options = 4;
+   */
+  options?: UserAddRequest_Options | undefined;
 };
 
 /**

@@ -90,9 +90,10 @@ export class EtcdDatabase implements ReplayedSource {
 
   users(): ReadonlyMap<string, EtcdUser> {
     return new Map(
-      this.#records("authUsers", StoredUserSchema).map(({ name, password, roles }) => [
+      this.#records("authUsers", StoredUserSchema).map(({ name, options, password, roles }) => [
         textOf(name),
-        { roles, hash: textOf(password) },
+        // After `user passwd`, etcd 3.4 stores a hash even for such a user, but no version accepts it.
+        { roles, hash: options?.noPassword ? "" : textOf(password) },
       ]),
     );
   }
