@@ -32,6 +32,10 @@ export function endOf({ validTo }: X509Certificate): number {
   return Date.parse(validTo);
 }
 
+export function isValidAt(certificate: X509Certificate, nowMs: number): boolean {
+  return Date.parse(certificate.validFrom) <= nowMs && nowMs < endOf(certificate);
+}
+
 /** The subject's alternative names of one type. Node escapes any comma within a name. */
 export function namesIn({ subjectAltName = "" }: X509Certificate, type: "URI" | "DNS"): string[] {
   return subjectAltName

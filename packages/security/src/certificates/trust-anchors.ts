@@ -4,7 +4,7 @@
  * `allowPartialTrustChain` is no alternative: the servers of Node.js 20 ignore it.
  */
 import type { X509Certificate } from "node:crypto";
-import { endOf, parseCertificates, pemBlocks } from "./own-certificates.ts";
+import { endOf, isValidAt, parseCertificates, pemBlocks } from "./own-certificates.ts";
 
 /** serverAuth and clientAuth, each with its encoding in DER. */
 const USAGES = [
@@ -18,9 +18,7 @@ const USAGES = [
  * result is good only until `nextAnchorChangeMs`.
  */
 export function withTrustAnchors(pem: string, nowMs: number): string {
-  const tops = topsOf(pem).filter(
-    (one) => Date.parse(one.validFrom) <= nowMs && nowMs < endOf(one),
-  );
+  const tops = topsOf(pem).filter((one) => isValidAt(one, nowMs));
   // Of two copies of a certificate, OpenSSL keeps the first.
   return tops.map(asAnchor).join("") + pem;
 }

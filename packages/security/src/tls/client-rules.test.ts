@@ -83,6 +83,41 @@ test("a look-alike does not hide a revoked CA", async (t) => {
   assert.equal(await kinds(hiding), "none");
 });
 
+test("the list of a CA applies to all that is issued in its name, under any key or spelling", async (t) => {
+  const old = await issue("issuing ca", { by: root, hasKeyIds: true });
+  const renewed = await issue("issuing ca", { by: root, hasKeyIds: true });
+  const clients = await Promise.all(
+    [old, renewed, { ...renewed, name: " Issuing  CA" }].map((by) =>
+      issue("client", { by, isLeaf: true, hasKeyIds: true }),
+    ),
+  );
+  const { kinds, security } = await serve(t, { clientCa: root.cert + old.cert });
+  await security.update({ revocationLists: parseRevocationLists(await listOf(renewed)) });
+  assert.equal(await kinds(...clients), "client,client,client");
+  const list = await listOf(renewed, ...clients);
+  await security.update({ revocationLists: parseRevocationLists(list) });
+  assert.equal(await kinds(...clients), "none,none,none");
+});
+
+test("an expired certificate with the same key does not hide a revoked CA", async (t) => {
+  const { kinds, security } = await serve(t, {});
+  const earlier = await issue("team", { by: root, keyOf: team, endMs: Date.now() - 1_000 });
+  const hiding = { ...c, chain: c.cert + earlier.cert + team.cert };
+  assert.equal(await kinds(hiding), "client");
+  await security.update({ revocationLists: parseRevocationLists(await listOf(root, team)) });
+  assert.equal(await kinds(hiding), "none");
+});
+
+test("a CA that has the name of its issuer is no root, and can be revoked", async (t) => {
+  const successor = await issue("root", { by: root });
+  const client = await leaf("client", successor);
+  const { kinds, security } = await serve(t, { clientCa: successor.cert });
+  await security.update({ revocationLists: parseRevocationLists(await listOf(root)) });
+  assert.equal(await kinds(client), "client");
+  await security.update({ revocationLists: parseRevocationLists(await listOf(root, successor)) });
+  assert.equal(await kinds(client), "none");
+});
+
 test("a new list closes only the revoked connections, which can't be resumed", async (t) => {
   const { open, security } = await serve(t, {
     revocationLists: parseRevocationLists(await listOf(root)),

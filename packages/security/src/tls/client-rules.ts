@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
-import { parseCertificates } from "../certificates/own-certificates.ts";
+import { isValidAt, parseCertificates } from "../certificates/own-certificates.ts";
 import { isListOf, serialOf } from "../certificates/revocation-list.ts";
 import type { SecurityMaterial } from "./security-material.ts";
 import { refused, type TlsIdentity } from "./tls-identity.ts";
@@ -12,12 +12,14 @@ const CHAIN_LENGTH_MAX = 10;
 interface Link {
   readonly certificate: X509Certificate;
   readonly serial: string;
+  /** As {@link comparableName} gives it. */
+  readonly issuer: string;
 }
 
 interface Revoked {
   readonly serials: ReadonlySet<string>;
-  /** Empty if the list is of no CA in the file. Then its serials count for every issuer, as in etcd. */
-  readonly issuers: readonly X509Certificate[];
+  /** Undefined if the list is of no CA in the file. Then its serials count for every issuer, as in etcd. */
+  readonly issuer: string | undefined;
 }
 
 /** Kept for open connections, so that a new list is applied to them without verifying a signature. */
@@ -31,10 +33,10 @@ export class ClientRules {
   constructor({ clientCa, clientNames = [], revocationLists = [] }: SecurityMaterial) {
     this.#authorities = clientCa === undefined ? [] : parseCertificates(clientCa);
     this.#names = clientNames;
-    this.#revoked = revocationLists.map((list) => ({
-      serials: list.serials,
-      issuers: this.#authorities.filter((authority) => isListOf(list, authority)),
-    }));
+    this.#revoked = revocationLists.map((list) => {
+      const authority = this.#authorities.find((one) => isListOf(list, one));
+      return { serials: list.serials, issuer: authority && comparableName(authority.subject) };
+    });
   }
 
   /** Returns `identity` itself if it stands, and otherwise nobody, with the reason. */
@@ -56,38 +58,58 @@ export class ClientRules {
       : refused("role", own, "has none of the names in --client-allowed-names");
   }
 
-  #isRevoked({ certificate, serial }: Link): boolean {
+  /** A CA is known by its name alone, so its list also holds after it has got a new key (RFC 5280 §5). */
+  #isRevoked(link: Link): boolean {
     return this.#revoked.some(
-      ({ issuers, serials }) =>
-        serials.has(serial) &&
-        (issuers.length === 0 || issuers.some((issuer) => certificate.checkIssued(issuer))),
+      ({ issuer = link.issuer, serials }) => serials.has(link.serial) && issuer === link.issuer,
     );
   }
 
   /**
    * From the client's certificate up to its root, without that; empty if it reaches no CA of the file.
    * Node.js links what the client has sent by names alone, so a look-alike could hide a revoked CA.
+   * So could an expired certificate with the same key, which TLS passes over and lists leave out.
    */
   #chainOf(socket: TLSSocket): readonly Link[] {
     try {
       const sent = certificatesOf(socket);
-      const candidates = [...this.#authorities, ...sent.filter(({ ca }) => ca)];
+      const candidates = [...this.#authorities, ...sent.filter(({ ca }) => ca)].filter((one) =>
+        isValidAt(one, Date.now()),
+      );
       const chain = sent.slice(0, 1);
       for (const last of chain) {
-        const issuer = candidates.find(
-          (one) => last.checkIssued(one) && last.verify(one.publicKey),
-        );
+        const issuer = candidates.find((one) => isIssuedBy(last, one));
         if (issuer !== undefined && !chain.includes(issuer)) chain.push(issuer);
       }
       if (!chain.some((one) => this.#authorities.some(({ raw }) => raw.equals(one.raw)))) return [];
       return chain
-        .filter((one, at) => at === 0 || !one.checkIssued(one))
-        .map((certificate) => ({ certificate, serial: serialOf(certificate) }));
+        .filter((one, at) => at === 0 || !isIssuedBy(one, one))
+        .map((certificate) => ({
+          certificate,
+          serial: serialOf(certificate),
+          issuer: comparableName(certificate.issuer),
+        }));
     } catch {
       // TLS has not looked at the certificates that it did not need, so they may hold anything.
       return [];
     }
   }
+}
+
+function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
+  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+}
+
+/**
+ * TLS takes two names for the same in spite of their case, their spaces, and the order within a part. This
+ * text is equal for all such names, so that no spelling which TLS accepts escapes a list.
+ */
+function comparableName(name: string = ""): string {
+  const parts = name.toLowerCase().split(/\n| \+ /);
+  return parts
+    .map((part) => part.replace(/\\0[9a-d]|[\s\\]/g, ""))
+    .sort()
+    .join();
 }
 
 function certificatesOf(socket: TLSSocket): X509Certificate[] {
