@@ -11,4 +11,5 @@ export {
   READER_BYTES,
   setMemory,
 } from "./memory-sizes.ts";
+export { terminalText } from "./printable.ts";
 export { parseU64 } from "./unsigned.ts";

@@ -175,6 +175,24 @@ test("nothing that steers a terminal is shown raw, and a pipe gets the bytes", (
     assert.equal(await run(`kv get ${bad}`), `0 ${bad}`);
   }));
 
+test("JSON is escaped in a pipe too, which often ends at a terminal, and keeps its meaning", () =>
+  withClient(async (client, endpoint) => {
+    const bad = "x\u009b2J\u202e\u007f\u2028\u2066y";
+    const { revision } = await client.write(bad, bad);
+    for (const line of [
+      `kv get ${bad} --json`,
+      "kv list --json",
+      `kv history ${bad} --json`,
+      `kv changes --since ${revision - 1} --json`,
+      `kv put ${bad} ${bad} --json`,
+      "export",
+    ]) {
+      const { out } = await runCommand([...line.split(" "), `--endpoint=${endpoint}`]);
+      assert.doesNotMatch(out, /[^\n -~]/, line);
+      assert.ok(JSON.stringify(JSON.parse(out)).includes(bad), line);
+    }
+  }));
+
 test("keys expire with --ttl, go by prefix, and their leases are found under either spelling", () =>
   withClient(async (client, endpoint) => {
     const run = shellAt(endpoint);

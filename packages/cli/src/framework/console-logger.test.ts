@@ -39,6 +39,20 @@ describe("createConsoleLogger", () => {
     assert.ok(coloured.includes(ESCAPE));
   });
 
+  it("lets no text of others steer a terminal or begin a line, in either format", () => {
+    const bad = `a${ESCAPE}[8m\u009b\u202e\r\nb`;
+    const [json = "", pretty = ""] = (["json", "pretty"] as const).map((format) => {
+      let log = "";
+      const sink = { write: (text: string) => (log += text) };
+      const logger = createConsoleLogger({ level: "info", format, colour: false, sink });
+      logger.warn(bad, { key: bad, name: bad, error: bad });
+      return log;
+    });
+    for (const log of [json, pretty]) assert.doesNotMatch(log, /[^\n -~]|\n\s*b/);
+    assert.deepEqual([JSON.parse(json).msg, JSON.parse(json).key], [bad, bad]);
+    assert.ok(pretty.includes(String.raw`{"key":"a\u001b[8m\u009b\u202e\r\nb"}`), pretty);
+  });
+
   it("keeps to its level", () => {
     const count = (level: ConsoleLoggerOptions["level"]): number =>
       linesOf({ level, format: "json", colour: false }).length;

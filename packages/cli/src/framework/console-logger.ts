@@ -1,4 +1,5 @@
 /** The log of a node: its format, its level and its file. */
+
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import {
@@ -7,8 +8,10 @@ import {
   type Logger,
   type LogLevel,
   type LogLevelSwitch,
+  printable,
 } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
+import { terminalText } from "@caucus/base/internal";
 import { pino } from "pino";
 import type PinoPretty from "pino-pretty";
 import { ExitError, systemCode } from "./command/exit-codes.ts";
@@ -39,10 +42,10 @@ export interface ConsoleLogger extends Logger {
 export function createConsoleLogger(options: ConsoleLoggerOptions): ConsoleLogger {
   const { format, sink } = options;
   const readable = format === "pretty" || (format === "auto" && sink.isTTY === true);
-  const pretty = readable ? createLinePrinter(options.colour) : (line: string) => line;
+  const print = readable ? createLinePrinter(options.colour) : terminalText;
   const log = pino(
     { level: options.level, base: null, timestamp: pino.stdTimeFunctions.isoTime },
-    { write: (line: string): void => void sink.write(pretty(line)) },
+    { write: (line: string): void => void sink.write(print(line)) },
   );
   const level = {
     configured: options.level,
@@ -114,7 +117,7 @@ export function openLogFile(path: string, fallback: TextSink, ended?: AbortSigna
   return { write: (text) => file.write(text) };
 }
 
-/** Makes one JSON log line readable; returns any other text unchanged. */
+/** Makes one JSON log line readable; any other text is only escaped. */
 export function createLinePrinter(colour: boolean): (line: string) => string {
   // Loaded on demand: nodes that log JSON, as all do without a terminal, start sooner without it.
   const pinoPretty: typeof PinoPretty = createRequire(import.meta.url)("pino-pretty");
@@ -124,7 +127,22 @@ export function createLinePrinter(colour: boolean): (line: string) => string {
     ignore: "pid,hostname",
     translateTime: "SYS:HH:MM:ss.l",
   });
-  return (line) => (line.startsWith("{") ? pretty(line) : line);
+  return (line) => {
+    const fields = printableFields(line);
+    return fields === undefined ? terminalText(line) : pretty(fields);
+  };
+}
+
+/** The texts are escaped before colours are added, which could not be told from those of a user. */
+function printableFields(line: string): object | undefined {
+  if (!line.startsWith("{")) return undefined;
+  try {
+    return JSON.parse(line, (_name, value: unknown) =>
+      typeof value === "string" ? printable(value) : value,
+    );
+  } catch {
+    return undefined;
+  }
 }
 
 /** Whether to write colours: only on a terminal, and only if NO_COLOR is not set. */

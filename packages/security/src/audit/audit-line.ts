@@ -1,6 +1,8 @@
 /** One line of the audit log: JSON that begins with its number and the hash of the line before it. */
+
 import { hash } from "node:crypto";
 import { withoutSecrets } from "@caucus/base";
+import { terminalText } from "@caucus/base/internal";
 
 /** A line's number and hash. It vouches for that line and for all before it. */
 export interface AuditHead {
@@ -38,7 +40,7 @@ export interface ParsedLine extends AuditHead {
 }
 
 export function lineAfter(head: AuditHead, fields: object): AuditHead & { readonly text: string } {
-  const text = `${openingAfter(head)}${withoutSecrets(JSON.stringify(fields)).slice(1)}`;
+  const text = `${openingAfter(head)}${terminalText(withoutSecrets(JSON.stringify(fields))).slice(1)}`;
   return { seq: head.seq + 1, hash: hash("sha256", text), text };
 }
 

@@ -18,7 +18,7 @@ import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { type KeptHead, lineAfter } from "./audit-line.ts";
+import { type KeptHead, lineAfter, NO_LINES } from "./audit-line.ts";
 import { AuditLog, type AuditOptions } from "./audit-log.ts";
 import { HeadKeeper } from "./head-keeper.ts";
 import { auditFilesOf } from "./read-audit.ts";
@@ -222,3 +222,10 @@ test("a flood of strangers is collapsed into a count, and hides no other refusal
 
 test("a path that can't be a log is refused at the start", () =>
   assert.rejects(AuditLog.open({ file: tmpdir() }), /can't use the audit log .*EISDIR/));
+
+test("a line can't steer a terminal, and hides a JWT that follows an escaped character", () => {
+  const { text } = lineAfter(NO_LINES, { key: "a\u009b\u202e", input: "\neyJa.eyJb \0eyJc.eyJd" });
+  assert.match(text, /"a\\u009b\\u202e"/);
+  const { input, key } = JSON.parse(text);
+  assert.deepEqual([key, input], ["a\u009b\u202e", "\neyJ… \0eyJ…"]);
+});

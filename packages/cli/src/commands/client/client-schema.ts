@@ -1,4 +1,5 @@
 import type { Partially } from "@caucus/base";
+import { terminalText } from "@caucus/base/internal";
 import {
   CLIENT_OPTIONS,
   type Client,
@@ -66,5 +67,5 @@ export function endpointAt({ endpoint }: ClientFlags, address: string): string {
 
 /** Formats the output of `--json`. */
 export function jsonText(value: unknown): string {
-  return `${JSON.stringify(value, null, 2)}\n`;
+  return `${terminalText(JSON.stringify(value, null, 2))}\n`;
 }

@@ -23,7 +23,7 @@ export async function printLines<Item>(
   textOf: (item: Item) => string,
 ): Promise<void> {
   for await (const item of items) {
-    const line = json ? JSON.stringify(apiJson(item) ?? null) : terminalText(textOf(item));
+    const line = terminalText(json ? JSON.stringify(apiJson(item) ?? null) : textOf(item));
     if (await new Promise((resolve) => stdout.write(`${line}\n`, resolve))) return;
   }
 }

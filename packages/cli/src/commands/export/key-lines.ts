@@ -1,4 +1,5 @@
 /** The lines that `caucus export` writes and `caucus import` reads. Their fields are those of the API. */
+import { terminalText } from "@caucus/base/internal";
 import type { ListEntry } from "@caucus/client";
 import {
   exactBytes,
@@ -21,7 +22,7 @@ export function keysText(count: number): string {
 
 export function lineOf({ encoding, flags, key, keyEncoding, value }: ListEntry): string {
   const unusual = (name?: string): string | undefined => (name === "base64" ? name : undefined);
-  return `${JSON.stringify({ key, key_encoding: unusual(keyEncoding), value, encoding: unusual(encoding), flags })}\n`;
+  return `${terminalText(JSON.stringify({ key, key_encoding: unusual(keyEncoding), value, encoding: unusual(encoding), flags }))}\n`;
 }
 
 /** Skips empty lines. Throws ExitError `usage`, which names the line and never shows a value. */

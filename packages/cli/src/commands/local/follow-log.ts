@@ -1,5 +1,6 @@
 import { open, stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { terminalText } from "@caucus/base/internal";
 import type { ByteSink } from "../../framework/command/command.ts";
 
 const POLL_MS = 200;
@@ -117,7 +118,7 @@ export function asJsonLines(sink: ByteSink): ByteSink {
       rest = (lines.at(-1) ?? "").length > LINE_MAX ? "" : (lines.pop() ?? "");
       for (const line of lines) {
         if (line.trim() !== "")
-          sink.write(`${isObject(line) ? line : JSON.stringify({ msg: line })}\n`);
+          sink.write(`${terminalText(isObject(line) ? line : JSON.stringify({ msg: line }))}\n`);
       }
     },
   };

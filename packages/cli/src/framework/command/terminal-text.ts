@@ -1,23 +1,18 @@
 /** Keeps text of users and other machines from steering a terminal, or from reordering what it shows. */
-import { printable } from "@caucus/base";
+import { terminalText } from "@caucus/base/internal";
 import type { TextSink } from "../console-logger.ts";
 import type { ByteSink } from "./command.ts";
 
-/** Joiners are not among these, because emoji and many scripts need them. */
-const STEERING =
-  /(?![\n\t]|\r\n)[\p{Cc}\p{Zl}\p{Zp}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
+export { terminalText };
 
 /** What Caucus itself sends: colours, and the start and end of a progress bar. */
-const OWN = `\\r|${"\u001b"}\\[(?:[\\d;]*m|K)`;
-const OWN_OR_STEERING = new RegExp(`(${OWN})|${STEERING.source}`, "gu");
-
-/** Escapes all that steers, apart from tabs and line ends. */
-export function terminalText(text: string): string {
-  return text.replaceAll(STEERING, printable);
-}
+const OWN = new RegExp(`(\\r|${"\u001b"}\\[(?:[\\d;]*m|K))`);
 
 function keepingOwn(text: string): string {
-  return text.replaceAll(OWN_OR_STEERING, (found, own?: string) => own ?? printable(found));
+  return text
+    .split(OWN)
+    .map((part, at) => (at % 2 === 0 ? terminalText(part) : part))
+    .join("");
 }
 
 /**
