@@ -136,6 +136,11 @@ export interface NodeCallHandler {
   admin(request: AdminRequest, caller: CallerProof): Promise<AdminReply>;
   /** Executes a forwarded write before its time is up, or not at all. Calls `reply` once. */
   forward(write: ForwardedWrite, reply: (reply: ForwardedReply) => void, caller: CallerProof): void;
+  /**
+   * @internal A member of another cluster has dialled this address, where it expects the member with
+   * `expectedKey`. It has been refused. Without a secret, anybody can cause this call.
+   */
+  mistakenFor?(expectedKey: MemberKey, caller: Member): void;
 }
 
 /** The client side of {@link NodeCallHandler}. All methods reject with CaucusError. */

@@ -23,6 +23,11 @@ export interface Callee {
   readonly address: string;
   /** The member that must answer. Default: any member. */
   readonly key?: string;
+  /**
+   * If this is given, a member with another key is connected too, after this call. The caller must then
+   * believe nothing that it answers.
+   */
+  readonly foundOther?: (refusal: CaucusError) => void;
   /** Called with the callee's identity once TLS has proved it. */
   readonly proved?: (identity: TlsIdentity) => void;
 }
@@ -125,14 +130,14 @@ function firstToConnect(addresses: readonly Address[], open: OpenSocket): Promis
 /** T31: nothing is sent to a callee before it has proved who it is, except in mixed mode. */
 async function secure(
   plain: Socket,
-  { address, key, proved }: Callee,
+  { address, foundOther, key, proved }: Callee,
   security: NodeSecurity,
   open: OpenSocket,
 ): Promise<Socket> {
   const { remoteAddress: host = "", remotePort: port = 0 } = plain;
-  const refuse = (refusal: TlsRefusal): never => {
+  const refused = (refusal: TlsRefusal): CaucusError => {
     security.refusedPeers.note("callee", address, refusal);
-    throw new CaucusError("unavailable", `${address} is refused: ${refusal.message}`);
+    return new CaucusError("unavailable", `${address} is refused: ${refusal.message}`);
   };
   const secured = await security
     .connect(plain, CONNECT_MS_MAX)
@@ -141,14 +146,15 @@ async function secure(
     });
   if (secured === undefined) {
     if (security.mode === "required")
-      refuse({
+      throw refused({
         reason: "anonymous",
         message: "it does not speak TLS, so it runs without a secret",
       });
     return open({ host, port });
   }
   const refusal = whyNotMember(secured.identity, key);
-  if (refusal !== undefined) refuse(refusal);
-  proved?.(secured.identity);
+  if (refusal === undefined) proved?.(secured.identity);
+  else if (refusal.reason === "key" && foundOther !== undefined) foundOther(refused(refusal));
+  else throw refused(refusal);
   return secured.socket;
 }

@@ -101,6 +101,7 @@ export class IncomingStream {
     const refused = this.#objectionTo(identity, hello);
     if (refused !== undefined || !hello?.member) {
       this.#refuse(refused ?? { reason: "OTHER", message: "the handshake is missing" });
+      if (hello?.protocol === PEER_PROTOCOL) this.#reportMistake(identity, hello);
       return;
     }
     const { cluster, member, startCounter } = hello;
@@ -117,6 +118,11 @@ export class IncomingStream {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.end(), config.receiptTimeoutMs);
     void this.#admit(this.#caller, identity);
+  }
+
+  #reportMistake(identity: Identity, { cluster, expectedKey, member }: HelloMessage): void {
+    if (member && cluster !== identity.cluster && expectedKey !== identity.member.key)
+      this.#context.mistakenFor(expectedKey, member);
   }
 
   async #admit(caller: Caller, identity: Identity): Promise<void> {

@@ -163,7 +163,12 @@ export class PeerLink {
 
   #connect(address: string): void {
     const { self } = this.#context;
-    const client = new Connection({ address, key: this.key }, this.#context);
+    // N310: another member at this address gets only the hello, which tells it whom it has replaced.
+    let mistake: string | undefined;
+    const foundOther = ({ message }: CaucusError): void => {
+      mistake = message;
+    };
+    const client = new Connection({ address, key: this.key, foundOther }, this.#context);
     const fail = (why: string): void => {
       if (this.#attempt !== attempt) return;
       this.#fail(why, address);
@@ -176,13 +181,14 @@ export class PeerLink {
     const call = client.call(peerService.Messages, {
       message: (answer) => {
         client.answered();
-        if (answer.receipt) void this.#given(attempt, answer.receipt);
+        if (mistake !== undefined) fail(mistake);
+        else if (answer.receipt) void this.#given(attempt, answer.receipt);
         else if (answer.welcome) this.#welcomed(attempt, answer.welcome);
         else if (answer.refusal) this.#refused(attempt, answer.refusal);
       },
       ended: (error) => {
         if (error !== undefined && isNobodyListening(error)) this.#context.down?.(this.key);
-        fail(error?.message ?? "the peer closed the stream");
+        fail(mistake ?? error?.message ?? "the peer closed the stream");
       },
     });
     const attempt: LinkAttempt = { client, call, address, liftLimit };

@@ -105,6 +105,7 @@ class NodeServer implements RpcServer {
       calls: this.#calls,
       connections: this.connections,
       identify: () => handler.identify(),
+      mistakenFor: (expectedKey, caller) => handler.mistakenFor?.(expectedKey, caller),
       peerHandler: () => this.#peerHandler,
     };
     this.#pacer = new ConnectionPacer(logger, (socket) =>
