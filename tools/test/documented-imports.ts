@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { eventually, freePortRow } from "@caucus/base/testing";
 
@@ -57,6 +57,7 @@ export async function assertExamplesWork(project: string, commands: number): Pro
     // On a busy machine, a burst blocks the followers for longer than the default timeout.
     "counter.ts":
       counterAt(port).replace("rules:", "raft: { electionTimeoutMs: 2000 }, rules:") +
+      exampleOf("packages/raft/guide.md", 1) +
       COUNTER_PROBE,
     "client.ts": `import { startCluster } from "caucus"; await using own = await startCluster();\n${exampleOf("packages/client/README.md").replace(/\["http.*?\]/, "own.endpoints")}`,
     "further.ts": paths
@@ -81,16 +82,14 @@ export async function assertExamplesWork(project: string, commands: number): Pro
   await assertCounterLasts(project, port + 3, commands);
 }
 
-/** N280: counts on three processes of the Raft guide, kills the leader meanwhile, then all, and starts them again. */
+/** N280: counts on three processes of the Raft guide, kills the leader meanwhile, then all, and starts them again to replace a disk. */
 async function assertCounterLasts(cwd: string, port: number, commands: number): Promise<void> {
   const urls = [1, 2, 3].map((id) => `http://127.0.0.1:${port + id}`);
   const withMembers = async (use: (children: ChildProcess[]) => Promise<unknown>) => {
     const children = ["1", "2", "3"].map((id) =>
-      spawn(process.execPath, ["counter.js", id], {
-        cwd,
-        stdio: ["ignore", "ignore", "inherit", "ipc"],
-      }),
+      spawn(process.execPath, ["counter.js", id], { cwd, stdio: ["pipe", "pipe", "pipe", "ipc"] }),
     );
+    for (const { stderr } of children) stderr?.pipe(process.stderr);
     const ended = Promise.all(children.map((child) => once(child, "close")));
     await use(children).finally(() => {
       for (const child of children) child.kill("SIGKILL");
@@ -129,7 +128,9 @@ async function assertCounterLasts(cwd: string, port: number, commands: number): 
   assert.ok(counts.every(Number.isInteger), "a command that did not happen was not retried");
   assert.equal(new Set(counts).size, confirmed);
   assert.ok(confirmed > sent / 2, `only ${confirmed} of ${sent} commands were confirmed`);
-  await withMembers(async () => {
+  rmSync(join(cwd, "counter-3"), { recursive: true });
+  await withMembers(async (children) => {
+    await replaceThird(children, `${urls[2]}`);
     for (const url of urls) {
       const found = await eventually("a member answers", async () => {
         const response = await fetch(url);
@@ -138,4 +139,21 @@ async function assertCounterLasts(cwd: string, port: number, commands: number): 
       assert.ok(confirmed <= found && found <= sent, `${found} of ${confirmed} commands`);
     }
   });
+}
+
+/** The steps of the guide, once member 3 has been started with an empty directory. */
+async function replaceThird(children: readonly ChildProcess[], url: string): Promise<void> {
+  let printed = "";
+  for (const stream of children.flatMap(({ stderr, stdout }) => [stderr, stdout]))
+    stream?.on("data", (chunk) => {
+      printed += chunk;
+    });
+  const type = (line: string): Promise<unknown> => {
+    children[0]?.stdin?.write(`${line}\n`);
+    return eventually(line, () => printed.includes(`${line}: done`));
+  };
+  await eventually("member 3 says what it waits for", () => printed.includes("call remove(3)"));
+  await type("remove 3");
+  await eventually("member 3 has joined", async () => (await fetch(url)).ok);
+  await type("promote 3");
 }

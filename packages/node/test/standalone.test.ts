@@ -3,9 +3,9 @@ import { getEventListeners } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { promisify } from "node:util";
-import { eventually, freePorts } from "@caucus/base/testing";
+import { eventually } from "@caucus/base/testing";
 import {
   createInitialBatch,
   EMPTY_CONFIGURATION,
@@ -14,23 +14,13 @@ import {
   RaftDriver,
   resolveRaftDriverConfig,
 } from "@caucus/raft";
-import { MemoryNetwork, MemoryStateMachine, type StateRules } from "@caucus/raft/memory";
+import { MemoryNetwork, MemoryStateMachine } from "@caucus/raft/memory";
 import { testStateMachine } from "@caucus/raft/testing";
 import { GrpcNodeCalls, RPC_DEFAULTS } from "@caucus/rpc";
 import { createSecret } from "@caucus/security";
 import { openMemoryStorage, openStorage } from "@caucus/storage";
-import { type RunningRaft, startRaft } from "../src/standalone/start-raft.ts";
 import { StoredStateMachine } from "../src/standalone/stored-state-machine.ts";
-
-/** Its checkpoints have one to three pieces, so they also shrink. */
-const rules: StateRules<number, number> = {
-  initial: 0,
-  apply: (count) => ({ state: count + 1, result: count + 1 }),
-  encode: (count) => Buffer.from(`${count}`.padStart((count % 3) * 300_000)),
-  decode: (bytes) => Number(Buffer.from(bytes).toString()),
-};
-const ONE = Uint8Array.of(1);
-const raftDriver = { compactionEntries: 10, compactionKeepEntries: 2 };
+import { count, ONE, raftDriver, rules, starter } from "./standalone-members.ts";
 
 testStateMachine("StoredStateMachine", async () => {
   const storage = await openMemoryStorage({ label: 1 });
@@ -282,7 +272,7 @@ test("any member promotes a learner, but only one that keeps up", async (t) => {
   const leader = await start(1, { join: [] });
   const second = await start(2);
   await (await start(3)).stop();
-  await assert.rejects(second.promote(4), /id must be one of the numbers 1, 2, 3/);
+  await assert.rejects(second.promote(4), /id must be that of a member \(1, 2, 3\), not 4/);
   await eventually("it is missed", () =>
     leader.driver.status().peers.some(({ lastContactMs }) => lastContactMs > 2_000),
   );
@@ -317,41 +307,3 @@ test("a leader takes no forwarded write of a stranger or of another cluster", as
     assert.equal(await alone.read(), 0);
   }
 });
-
-async function starter(t: TestContext, secret: string | undefined) {
-  const folder = mkdtempSync(join(tmpdir(), "caucus-raft-"));
-  const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const started: RunningRaft<number, number>[] = [];
-  t.after(async () => {
-    await Promise.all(started.map((each) => each.stop()));
-    rmSync(folder, { recursive: true });
-  });
-  return async (id: number, more: object = {}) => {
-    const place = { id, listen: `${addresses[id - 1]}`, dataDir: join(folder, `${id}`) };
-    const member = await startRaft({
-      ...place,
-      join: addresses.slice(0, 2),
-      rules,
-      secret,
-      raftDriver,
-      ...more,
-    });
-    started.push(member);
-    return member;
-  };
-}
-
-/** Returns the leader. */
-async function count(members: readonly { driver: RaftDriver<number> }[], times: number) {
-  const leader = await eventually(
-    "a leader",
-    () => members.find(({ driver }) => driver.view().role === "leader") ?? false,
-  );
-  for (let time = 0; time < times; time++) {
-    const kind = await new Promise((resolve) =>
-      leader.driver.propose(Uint8Array.of(1), Infinity, (outcome) => resolve(outcome.kind)),
-    );
-    assert.equal(kind, "applied");
-  }
-  return leader;
-}

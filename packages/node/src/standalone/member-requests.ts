@@ -1,5 +1,5 @@
 /**
- * `propose`, `read` and `promote` on any member, and the leader's side of them (docs/wire/node.md).
+ * `propose`, `read`, `promote` and `remove` on any member, and the leader's side of them (docs/wire/node.md).
  * N280: a write is sent again only after a reply that proves that it will never be applied.
  */
 import { OptionProblems } from "@caucus/base";
@@ -9,6 +9,7 @@ import type { ForwardedReply, ForwardedWrite, NodeCalls, WriteReply } from "@cau
 import type { LocalNode } from "../assembly/phases/local-node.ts";
 import { replyOfProposal } from "../requests/write-reply.ts";
 import { AppliedResults } from "./applied-results.ts";
+import { type ChangeKind, planMemberChange } from "./member-change.ts";
 import { type OpenCall, OpenCalls, type RaftCallOptions } from "./open-calls.ts";
 import { SendWindow } from "./send-window.ts";
 
@@ -19,7 +20,7 @@ import { SendWindow } from "./send-window.ts";
 export const COMMAND_BYTES_MAX: number = 12 * 1_024 * 1_024;
 const RETRY_MS = 100;
 const NO_BYTES = new Uint8Array(0);
-const KINDS = ["propose", "promote"] as const;
+const KINDS = ["propose", "promote", "remove"] as const;
 
 type Kind = (typeof KINDS)[number];
 type Reply = (reply: WriteReply<unknown>) => void;
@@ -43,7 +44,7 @@ export class MemberRequests<Result> {
     this.#node = node;
     this.#rpc = rpc;
     this.#window = new SendWindow(node.config.raftDriver.proposalsMax);
-    this.#tags = { propose: tagOf("propose"), promote: tagOf("promote") };
+    this.#tags = { propose: tagOf("propose"), promote: tagOf("promote"), remove: tagOf("remove") };
   }
 
   propose(command: Uint8Array, options: RaftCallOptions = {}): Promise<Result> {
@@ -63,19 +64,16 @@ export class MemberRequests<Result> {
 
   promote(id: number, options: RaftCallOptions = {}): Promise<void> {
     return this.calls.run(options, "not_applied", async (call) => {
-      // This member may not have heard of a learner that has just joined.
-      await this.#read(call);
-      const { members } = this.driver.status().configuration;
-      const key = members.find(({ label }) => label === id)?.key;
-      const problems = new OptionProblems();
-      if (key === undefined)
-        problems.add(
-          "id",
-          id,
-          `one of the numbers ${members.map(({ label }) => label).join(", ")}`,
-        );
-      problems.refuse();
-      await this.#write(call, "promote", Buffer.from(`${key}`));
+      await this.#write(call, "promote", Buffer.from(await this.#keyOf(call, id)));
+    });
+  }
+
+  remove(id: number, options: RaftCallOptions = {}): Promise<void> {
+    return this.calls.run(options, "not_applied", async (call) => {
+      const key = await this.#keyOf(call, id);
+      if (this.driver.status().configuration.voters.every((voter) => voter === key))
+        throw call.fail("conflict", `member ${id} is the only voter, so promote another one first`);
+      await this.#write(call, "remove", Buffer.from(key));
     });
   }
 
@@ -88,6 +86,18 @@ export class MemberRequests<Result> {
     if (kind === undefined || data.length > COMMAND_BYTES_MAX)
       done({ kind: "refused", reason: "not-understood" });
     else this.#lead(kind, data, this.#node.clock.monotonicMs() + timeoutMs, done, true);
+  }
+
+  async #keyOf(call: OpenCall, id: number): Promise<MemberKey> {
+    // This member may not have heard of a learner that has just joined.
+    await this.#read(call);
+    const { members } = this.driver.status().configuration;
+    const key = members.find(({ label }) => label === id)?.key;
+    const problems = new OptionProblems();
+    if (key === undefined)
+      problems.add("id", id, `that of a member (${members.map(({ label }) => label).join(", ")})`);
+    problems.refuse();
+    return `${key}`;
   }
 
   async #read(call: OpenCall): Promise<void> {
@@ -137,11 +147,19 @@ export class MemberRequests<Result> {
       if (reply.kind === "not-leader")
         return `${who} no longer leads, or runs 0.5.0, which takes no writes from other members`;
       if (reply.kind === "overloaded") return `${who} can't take it yet (${reply.limit})`;
+      if (reply.kind === "refused" && reply.reason === "not-understood" && kind === "remove") {
+        call.outcome = "not_applied";
+        call.progress = "upgrade it, or use driver.changeMembership there";
+        throw call.fail("unsupported", `${who} leads, and runs 0.6.0, which lacks remove`);
+      }
       if (reply.kind === "refused") return `${who} has not taken it (${reply.reason})`;
       if (reply.kind === "unknown") {
         const code = this.#node.clock.monotonicMs() < call.deadlineMs ? "unavailable" : "timeout";
         throw call.fail(code, `${who} has not confirmed the write (${reply.reason})`);
       }
+      // Nobody tells a member that its own removal is committed.
+      if (kind === "remove" && Buffer.from(data).toString() === this.#node.self.key)
+        return undefined;
       call.progress = "the leader has applied the write, so don't repeat it";
       return await call.step<Found<Result>>((done) => this.results.find(wait, reply.index, done));
     } finally {
@@ -150,32 +168,26 @@ export class MemberRequests<Result> {
   }
 
   #lead(kind: Kind, data: Uint8Array, deadlineMs: number, done: Reply, isForwarded: boolean): void {
-    if (kind === "promote") this.#makeVoter(Buffer.from(data).toString(), deadlineMs, done);
-    else this.driver.propose(data, deadlineMs, (end) => done(replyOfProposal(end)), isForwarded);
+    if (kind === "propose")
+      this.driver.propose(data, deadlineMs, (end) => done(replyOfProposal(end)), isForwarded);
+    else this.#changeMembers(kind, Buffer.from(data).toString(), deadlineMs, done);
   }
 
-  #makeVoter(key: MemberKey, deadlineMs: number, done: Reply): void {
-    const { configuration, isConfigurationCommitted, peers, role } = this.driver.status();
-    const { learners, members, voters } = configuration;
-    const peer = peers.find((each) => each.key === key);
-    const behindMs = peer?.hasAnswered ? Math.max(peer.lagMs, peer.lastContactMs) : Infinity;
+  #changeMembers(kind: ChangeKind, key: MemberKey, deadlineMs: number, done: Reply): void {
+    const status = this.driver.status();
+    const { config, self } = this.#node;
+    const plan = planMemberChange(kind, key, status, self.key, config.raft.electionTimeoutMs);
     const later = (limit: string): void => done({ kind: "overloaded", limit });
     const applied = (index: number): void =>
       done({ kind: "applied", index, term: 0, result: undefined });
-    if (role !== "leader") done({ kind: "not-leader" });
-    else if (!isConfigurationCommitted) later("the members are being changed");
-    else if (voters.includes(key)) applied(this.driver.view().configuration.index);
-    // A voter that is down or far behind could cost the cluster its majority.
-    else if (behindMs > this.#node.config.raft.electionTimeoutMs)
-      later("the learner is down, or has not caught up");
-    else {
-      const others = learners.filter((each) => each !== key);
-      const change = { voters: [...voters, key], learners: others, members };
-      this.driver.changeMembership(change, deadlineMs, (end) => {
+    if (status.role !== "leader") done({ kind: "not-leader" });
+    else if (plan.kind === "wait") later(plan.reason);
+    else if (plan.kind === "done") applied(this.driver.view().configuration.index);
+    else
+      this.driver.changeMembership(plan.change, deadlineMs, (end) => {
         if (end.kind === "changed") applied(end.index);
         else if (end.kind === "unknown") done(replyOfProposal(end));
         else later(end.kind === "invalid" ? end.message : end.kind);
       });
-    }
   }
 }

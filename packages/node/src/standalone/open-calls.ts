@@ -52,7 +52,8 @@ export class OpenCalls {
   readonly #deadlines: Deadlines;
   /** Calls that share a signal share one listener, because Node.js warns of more than ten. */
   readonly #bySignal = new Map<AbortSignal | undefined, { calls: Set<OpenCall>; abort(): void }>();
-  #isStopped = false;
+  /** Undefined while the member runs. */
+  #whyStopped: string | undefined;
 
   constructor(clock: Clock, deadlines: Deadlines) {
     this.#clock = clock;
@@ -66,7 +67,7 @@ export class OpenCalls {
   ): Promise<Value> {
     const { signal, timeoutMs } = resolveCallOptions(options);
     const call = new OpenCall(this.#clock.monotonicMs() + timeoutMs, outcome);
-    if (this.#isStopped) throw call.fail("unavailable", "this member has stopped");
+    if (this.#whyStopped !== undefined) throw call.fail("unavailable", this.#whyStopped);
     if (signal?.aborted) throw call.fail("aborted", "the call was aborted", signal.reason);
     const group = this.#bySignal.get(signal) ?? {
       calls: new Set<OpenCall>(),
@@ -93,10 +94,10 @@ export class OpenCalls {
     }
   }
 
-  stop(): void {
-    this.#isStopped = true;
+  stop(cause?: Error): void {
+    this.#whyStopped = `this member has stopped${cause === undefined ? "" : ` (${cause.message})`}`;
     for (const { calls } of this.#bySignal.values())
-      for (const call of calls) call.fail("unavailable", "this member has stopped");
+      for (const call of calls) call.fail("unavailable", this.#whyStopped);
   }
 }
 

@@ -1,6 +1,6 @@
 /** A member that replicates an application's state. It finds and guards its cluster as a node of Caucus does. */
 import { promisify } from "node:util";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, printable, silentLogger } from "@caucus/base";
 import {
   type ChangeOutcome,
   type ClusterId,
@@ -12,17 +12,21 @@ import {
   memberOf,
   RaftDriver,
 } from "@caucus/raft";
-import type { JoinReply, JoinRequest, NodeCallHandler } from "@caucus/rpc";
+import type { AdminReply, JoinReply, JoinRequest, NodeCallHandler } from "@caucus/rpc";
 import { createNodeCallHandler } from "../assembly/node-call-handler.ts";
 import type { LocalNode } from "../assembly/phases/local-node.ts";
 import { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
 import { introduce } from "../membership/introduction.ts";
+import { readPromise } from "../membership/join/intention.ts";
 import { Joiner } from "../membership/join/joiner.ts";
 import { GrpcNodeRpc } from "../runtime/node-rpc.ts";
+import { FormerCluster, LIST_MEMBERS } from "./former-cluster.ts";
 import { COMMAND_BYTES_MAX, MemberRequests } from "./member-requests.ts";
 import type { StoredStateMachine } from "./stored-state-machine.ts";
 
 const JOIN_TIMEOUT_MS = 10_000;
+/** A cluster that keeps a newcomer waiting for longer than an election takes needs its operator. */
+const JOIN_WARNING_MS = 3_000;
 const CLOSE_GRACE_MS = 200;
 const APPEND_BYTES_MAX: number = 2 * 1_024 * 1_024;
 
@@ -30,22 +34,27 @@ export class StandaloneMember<State, Result> {
   readonly #node: LocalNode;
   readonly #machine: StoredStateMachine<State, Result>;
   readonly #rpc: GrpcNodeRpc;
+  readonly #formerCluster: FormerCluster;
   #logState: LogState;
+  /** Resolves once the members that have left are on disk. */
+  #formerNoted: Promise<void> = Promise.resolve();
   /** Undefined until Raft runs. */
   #driver: RaftDriver<Result> | undefined;
   #requests: MemberRequests<Result> | undefined;
 
   constructor(node: LocalNode, machine: StoredStateMachine<State, Result>) {
     const { alarm, clock, config, deadlines, logger, receipts, runtime, storage } = node;
-    const usual = createNodeCallHandler(node, async () => ({
-      kind: "failed",
-      error: { code: "unsupported", message: "this member runs Raft for another application" },
-    }));
+    const usual = createNodeCallHandler(node, ({ method }) => this.#administer(method));
     const handler: NodeCallHandler = {
       ...usual,
       join: (request) => this.#admit(request),
       forward: (write, reply) =>
         this.#requests ? this.#requests.accept(write, reply) : reply({ kind: "not-leader" }),
+      mistakenFor: (expectedKey, caller) => {
+        // A member with `join` creates no cluster alone, and one that is starting will be dialled again.
+        if (this.#driver !== undefined || this.#createsAlone())
+          this.#formerCluster.dialled(expectedKey, caller);
+      },
     };
     machine.onResult = (index, result) => this.#requests?.results.record(index, result);
     const options = { handler, receipts, rng: runtime.rng, logger, security: config.security };
@@ -53,19 +62,28 @@ export class StandaloneMember<State, Result> {
     this.#machine = machine;
     this.#logState = storage.logStore.opened;
     this.#rpc = new GrpcNodeRpc(options, config.raft.electionTimeoutMs);
+    this.#formerCluster = new FormerCluster({
+      node,
+      calls: this.#rpc.calls,
+      isAlone: () => this.#driver === undefined || this.#isLoneFounder(this.#driver),
+      warn: (message) => this.#warn(message),
+    });
     alarm.start(() => {
       deadlines.advance(clock.monotonicMs());
       this.#driver?.tick();
     });
   }
 
-  /** Resolves once this member belongs to a cluster; with undefined if it has ended before. */
-  async start(): Promise<MemberRequests<Result> | undefined> {
+  /**
+   * Resolves once this member belongs to a cluster; with undefined if it has ended before. It creates a
+   * cluster alone only after it has listened for `listenFirstMs`.
+   */
+  async start(listenFirstMs: number): Promise<MemberRequests<Result> | undefined> {
     const { config, lifecycle, promises, self, signal } = this.#node;
     await config.security?.certify(self.key);
     await this.#rpc.listen(config.rpcListenAddress ?? "", "listen");
     const isNew = promises.cluster === undefined;
-    if (isNew) await this.#findCluster();
+    if (isNew) await this.#findCluster(listenFirstMs);
     const { cluster } = promises;
     if (cluster === undefined || signal.aborted) return undefined;
     const driver = this.#createDriver(cluster);
@@ -80,6 +98,7 @@ export class StandaloneMember<State, Result> {
         limitMs: config.raft.electionTimeoutMs,
         identify: (address, timeoutMs) => calls.identify(address, timeoutMs),
       });
+    if (!isNew && this.#isLoneFounder(driver)) await this.#formerCluster.check();
     if (lifecycle.life.kind !== "waiting") return undefined;
     this.#driver = driver;
     this.#requests = new MemberRequests(this.#node, driver, calls);
@@ -89,25 +108,26 @@ export class StandaloneMember<State, Result> {
     return this.#requests;
   }
 
-  async stop(): Promise<void> {
+  /** `cause` is undefined if the application has asked for it. */
+  async stop(cause: Error | undefined): Promise<void> {
     const { alarm, deadlines, lifecycle } = this.#node;
     lifecycle.stopping();
-    this.#requests?.calls.stop();
+    this.#requests?.calls.stop(cause);
     this.#driver?.stop();
     alarm.stop();
     deadlines.expireAll();
     await this.#rpc.close(CLOSE_GRACE_MS);
   }
 
-  async #findCluster(): Promise<void> {
-    const { config, promises, runtime } = this.#node;
+  async #findCluster(listenFirstMs: number): Promise<void> {
+    const { config, lifecycle, promises, runtime, sleep } = this.#node;
     // A crash came between the first entry of a new cluster and the record of its id.
     if (this.#logState.lastIndex > 0 && promises.current !== undefined)
       return await promises.create(promises.current.cluster, async () => {});
     const context = { ...this.#node, calls: this.#rpc.calls };
     const bootstrap = new Bootstrap({
       ...context,
-      joiner: new Joiner({ ...context, lastIndex: () => 0 }),
+      joiner: this.#warningOfWaits(new Joiner({ ...context, lastIndex: () => 0 })),
       rng: runtime.rng,
       newIdentity: runtime.newIdentity,
       options: config,
@@ -115,8 +135,62 @@ export class StandaloneMember<State, Result> {
       createLog: (members) => this.#createLog(members),
       campaign: () => this.#driver?.campaignNow(),
     });
-    const isAlone = config.join.length === 0 && promises.current === undefined;
-    await (isAlone ? bootstrap.createAlone(true) : bootstrap.run());
+    if (this.#createsAlone()) {
+      await Promise.race([sleep(listenFirstMs), lifecycle.ended]);
+      await this.#formerCluster.check();
+      if (lifecycle.life.kind !== "waiting") return;
+    }
+    // Meanwhile, a member that lists this one may have asked for its promise.
+    if (this.#createsAlone()) await bootstrap.createAlone(true);
+    else await bootstrap.run();
+  }
+
+  #createsAlone(): boolean {
+    const { config, promises } = this.#node;
+    return config.join.length === 0 && (promises.cluster ?? promises.current) === undefined;
+  }
+
+  #isLoneFounder(driver: RaftDriver<Result>): boolean {
+    const { outgoing, voters } = driver.status().configuration;
+    const founders = readPromise(this.#node.identity)?.members ?? [];
+    const key = this.#node.self.key;
+    return founders.length === 1 && [...voters, ...outgoing].every((voter) => voter === key);
+  }
+
+  #warningOfWaits(joiner: Joiner): Pick<Joiner, "ask"> {
+    const { clock, self } = this.#node;
+    let wait = { message: "", warnAtMs: Infinity };
+    return {
+      ask: async (cluster, addresses, isDiscovered) => {
+        const answer = await joiner.ask(cluster, addresses, isDiscovered);
+        if (answer.kind === "member") return answer;
+        const [{ message }, nowMs] = [answer, clock.monotonicMs()];
+        if (message !== wait.message) wait = { message, warnAtMs: nowMs + JOIN_WARNING_MS };
+        if (nowMs < wait.warnAtMs) return answer;
+        wait.warnAtMs = Infinity;
+        this.#warn(`member ${self.label} waits to join cluster ${cluster}: ${printable(message)}`);
+        return answer;
+      },
+    };
+  }
+
+  /** For what only an operator can mend, which must be seen even without a logger. */
+  #warn(message: string): void {
+    const { logger } = this.#node;
+    if (logger === silentLogger || typeof logger.warn !== "function")
+      process.emitWarning(message, "CaucusWarning");
+    else logger.warn(message);
+  }
+
+  async #administer(method: string): Promise<AdminReply> {
+    if (method !== LIST_MEMBERS) {
+      const message = "this member runs Raft for another application";
+      return { kind: "failed", error: { code: "unsupported", message } };
+    }
+    await this.#formerNoted;
+    if (this.#driver === undefined) throw new CaucusError("unavailable", "Raft does not run yet");
+    const members = this.#node.former.all(this.#driver.status().configuration);
+    return { kind: "done", result: JSON.stringify(members), appliedIndex: 0 };
   }
 
   async #createLog(given: readonly Member[]): Promise<void> {
@@ -158,10 +232,13 @@ export class StandaloneMember<State, Result> {
       nowMs: () => clock.monotonicMs(),
       logger,
       observer: {
-        changed() {
-          const { members, removed } = driver.status().configuration;
-          receipts.forget(removed);
-          transport.setPeers(members);
+        changed: () => {
+          const { configuration } = driver.status();
+          receipts.forget(configuration.removed);
+          transport.setPeers(configuration.members);
+          const noted = this.#node.former.note(configuration);
+          this.#formerNoted = this.#formerNoted.then(() => noted);
+          lifecycle.background(this.#formerNoted);
         },
         applied: (index) => this.#requests?.results.advance(index),
         poisoned: (error) => lifecycle.poisoned(error),
@@ -186,7 +263,7 @@ export class StandaloneMember<State, Result> {
     if (members.some(({ label }) => label === member.label))
       return {
         kind: "wait",
-        message: `member ${member.label} has had another data directory; remove it with changeMembership`,
+        message: `member ${member.label} has had another data directory; if that is lost, call remove(${member.label}) on a running member`,
       };
     const change = { voters, learners: [...learners, member.key], members: [...members, member] };
     const outcome = await new Promise<ChangeOutcome>((resolve) =>

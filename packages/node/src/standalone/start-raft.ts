@@ -7,6 +7,7 @@ import { openStorage } from "@caucus/storage";
 import { type NodeConfig, resolveNodeConfig } from "../assembly/node-options.ts";
 import { type LocalNode, openLocalNode } from "../assembly/phases/local-node.ts";
 import { SYSTEM_RUNTIME } from "../assembly/start-node.ts";
+import { isLoopbackHost, REDIAL_MS } from "./former-cluster.ts";
 import type { RaftCallOptions } from "./open-calls.ts";
 import { StandaloneMember } from "./standalone-member.ts";
 import { StoredStateMachine } from "./stored-state-machine.ts";
@@ -21,7 +22,10 @@ export interface StartRaftOptions<State, Result> {
   readonly id: number;
   /** `host:port`, at which the other members reach this one. */
   readonly listen: string;
-  /** The addresses of all first members, or of any in a running cluster. Default none: a cluster of one. */
+  /**
+   * The addresses of all first members, or of any in a running cluster. Default none: an empty directory
+   * becomes a cluster of one, unless a cluster that knows this member dials it within 1.5 s.
+   */
   readonly join?: readonly string[];
   /** Created if it does not exist. */
   readonly dataDir: string;
@@ -30,10 +34,12 @@ export interface StartRaftOptions<State, Result> {
   readonly secret?: string | undefined;
   readonly raft?: RaftOptions;
   readonly raftDriver?: RaftDriverOptions;
-  /** Is also told what a member without a cluster waits for. Default: silent. */
+  /** Is also told what a member without a cluster waits for. Default: silent, but for what needs a repair. */
   readonly logger?: Logger;
   /** Gives up the wait for a cluster. */
   readonly signal?: AbortSignal | undefined;
+  /** @internal Spares tests the 1.5 s for which a new member without `join` listens. */
+  readonly listenFirstMs?: number;
 }
 
 export interface RunningRaft<State, Result> extends AsyncDisposable {
@@ -46,6 +52,11 @@ export interface RunningRaft<State, Result> extends AsyncDisposable {
   read(options?: RaftCallOptions): Promise<State>;
   /** Waits until the learner with this id has caught up, and makes it a voter. Fails like `propose`. */
   promote(id: number, options?: RaftCallOptions): Promise<void>;
+  /**
+   * Removes the member with this id for good, once most of the remaining voters are up. Its id is then
+   * free for a member with an empty directory. Fails like `propose`.
+   */
+  remove(id: number, options?: RaftCallOptions): Promise<void>;
   /** The layer below, with callbacks. Its deadlines are times of `performance.now()`. */
   readonly driver: RaftDriver<Result>;
   /** As far as this member has applied the log. */
@@ -57,12 +68,13 @@ export interface RunningRaft<State, Result> extends AsyncDisposable {
 
 /**
  * Resolves once the member belongs to a cluster. A new cluster needs all members that `join` names.
- * @throws CaucusError for a wrong option, or an address or directory that can't be used
+ * @throws CaucusError for a wrong option, or an address or directory that can't be used; `conflict` if
+ * a member without `join` has lost its disk
  */
 export async function startRaft<State, Result>(
   options: StartRaftOptions<State, Result>,
 ): Promise<RunningRaft<State, Result>> {
-  const { dataDir: directory, id: label, rules, signal } = options;
+  const { dataDir: directory, id: label, listenFirstMs = REDIAL_MS, rules, signal } = options;
   const config = await configOf(options);
   let node: LocalNode | undefined;
   const onPoisoned = (error: Error): void => node?.lifecycle.poisoned(error);
@@ -71,7 +83,7 @@ export async function startRaft<State, Result>(
     signal?.throwIfAborted();
     const machine = new StoredStateMachine(rules, storage.stateStore);
     node = openLocalNode(config, storage, SYSTEM_RUNTIME, () => {});
-    return await run(node, machine, signal);
+    return await run(node, machine, signal, listenFirstMs);
   } catch (thrown) {
     await storage.close();
     throw signal?.aborted ? signal.reason : CaucusError.from(thrown);
@@ -82,6 +94,7 @@ async function run<State, Result>(
   node: LocalNode,
   machine: StoredStateMachine<State, Result>,
   signal: AbortSignal | undefined,
+  listenFirstMs: number,
 ): Promise<RunningRaft<State, Result>> {
   const { config, lifecycle, storage } = node;
   const member = new StandaloneMember(node, machine);
@@ -90,14 +103,15 @@ async function run<State, Result>(
   const giveUp = (): void => lifecycle.stopping();
   signal?.addEventListener("abort", giveUp);
   const requests = await member
-    .start()
+    .start(listenFirstMs)
     .catch((thrown: unknown) => void lifecycle.giveUp(CaucusError.from(thrown)));
   signal?.removeEventListener("abort", giveUp);
   const ended = lifecycle.ended.then(async (end) => {
     clearInterval(renewal);
-    await member.stop();
+    const cause = "error" in end ? end.error : undefined;
+    await member.stop(cause);
     const failure = await storage.close().then(() => undefined, CaucusError.from);
-    return "error" in end ? end.error : failure;
+    return cause ?? failure;
   });
   const stop = async (): Promise<void> => {
     lifecycle.stopped();
@@ -108,6 +122,7 @@ async function run<State, Result>(
     propose: (command, options) => requests.propose(command, options),
     read: (options) => requests.read(options).then(() => machine.state),
     promote: (id, options) => requests.promote(id, options),
+    remove: (id, options) => requests.remove(id, options),
     driver: requests.driver,
     get state(): State {
       return machine.state;
@@ -132,6 +147,7 @@ async function configOf<State, Result>(
     rules,
     secret,
     signal: _,
+    listenFirstMs: _internal,
     ...others
   } = options;
   const problems = new OptionProblems();
@@ -146,7 +162,7 @@ async function configOf<State, Result>(
   if (typeof dataDir !== "string" || dataDir === "") problems.add("dataDir", dataDir, "a path");
   if (host === undefined || host === "0.0.0.0" || host === "::")
     problems.add("listen", listen, "the host:port at which the others reach this member");
-  else if (secret === undefined && !/^(localhost|127(\.\d+){3}|::1)$/.test(host))
+  else if (secret === undefined && !isLoopbackHost(host))
     problems.add("listen", listen, "on loopback unless there is a secret");
   if (!Array.isArray(join) || !join.every((address) => parseAddress(`${address}`)))
     problems.add("join", join, "a list of host:port");

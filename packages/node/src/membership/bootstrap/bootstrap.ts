@@ -43,7 +43,7 @@ const SILENT_ROUNDS_MAX = 5;
 
 export interface BootstrapParts extends NodeContext, BootstrapObserverParts {
   readonly promises: BootstrapPromises;
-  readonly joiner: Joiner;
+  readonly joiner: Pick<Joiner, "ask">;
   readonly rng: Rng;
   /** Generates the id of a new cluster. */
   readonly newIdentity: () => ClusterId;
