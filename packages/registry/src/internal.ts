@@ -9,6 +9,7 @@ export { aclIn, mayReadGossiper, probingNodeOf } from "./core/grants.ts";
 export { type AgentFacts, factsOf, metaOfFacts } from "./core/presence/fleet-agents.ts";
 export { FLEET_RENEW_EVERY_MS } from "./core/presence/presences.ts";
 export { entriesOfName, registeredName } from "./core/servers-alias.ts";
+export type { AttachedCheck } from "./driver/attached-checks.ts";
 export { decodeSharedPage, encodeSharedPage, packRows, unpacked } from "./member/packed-pages.ts";
 export { SharedFeed, type SharedPage } from "./member/shared-feed.ts";
 export { type NodeWithoutGossip, startRegistryOf } from "./start-registry.ts";

@@ -23,6 +23,7 @@ import {
   metaOfFacts,
   NO_GOSSIP_KEY,
 } from "./core/presence/fleet-agents.ts";
+import type { AttachedCheck } from "./driver/attached-checks.ts";
 import { type AgentLink, KnownUsers } from "./driver/known-users.ts";
 import { SYSTEM_TIMERS } from "./driver/pauses.ts";
 import type { ClusterLink, RegistryUser, Witness } from "./driver/ports.ts";
@@ -37,6 +38,8 @@ import { createProbe } from "./probes/probe.ts";
 interface Declarations {
   readonly services: readonly Registration[];
   readonly checks: readonly Check[];
+  /** @internal Of instances that are not among `services`. Default none. */
+  readonly attachedChecks?: readonly AttachedCheck[];
 }
 
 export interface RegistryOptions {
@@ -109,7 +112,7 @@ export function startRegistryOf(
   options: RegistryOptions,
   logger: Logger,
 ): RunningRegistry {
-  const { allowsLinkLocal = false, leavesOnStop = false, nodeMeta = [], services = [] } = options;
+  const { allowsLinkLocal = false, leavesOnStop = false, nodeMeta = [] } = options;
   const gossip = "facts" in self ? undefined : self;
   const currentMeta = (): Pairs =>
     "facts" in self ? [...nodeMeta, ...metaOfFacts(self.facts())] : nodeMeta;
@@ -121,13 +124,7 @@ export function startRegistryOf(
     home.kind === "member"
       ? instanceAt(MEMBERS, MEMBERS, home.node.service.status().apiAddress)
       : [];
-  const readAll = (): Declarations => {
-    const { checks = [], services: more = [] } = options.declarations?.() ?? {};
-    const byId = new Map(
-      [...services, ...more].map((each) => [each.id, { ...each, isDeclared: true }]),
-    );
-    return { services: [...own, ...byId.values()], checks: checks.map(asDeclared) };
-  };
+  const readAll = (): Required<Declarations> => declarationsOf(own, options);
   let read = readAll();
   const registry = new Registry({
     definition,
@@ -138,6 +135,7 @@ export function startRegistryOf(
     timers: SYSTEM_TIMERS,
     declared: gossip ? declaredBy(gossip, () => read.services) : () => read.services,
     declaredChecks: () => read.checks,
+    attachedChecks: () => read.attachedChecks,
     witness: witnessOf(gossip),
     probe: createProbe(new Dialer(rule, options.authorityPaths ?? {})),
   });
@@ -173,6 +171,29 @@ export function startRegistryOf(
       source?.feed.close();
       if (home.kind === "agent") home.link.close();
     },
+  };
+}
+
+function declarationsOf(
+  own: readonly Registration[],
+  { declarations, services: fixed = [] }: RegistryOptions,
+): Required<Declarations> {
+  const { attachedChecks = [], checks = [], services: more = [] } = declarations?.() ?? {};
+  const byId = new Map([...fixed, ...more].map((each) => [each.id, { ...each, isDeclared: true }]));
+  // The registration of a declared instance replaces all its checks, so it must bring these along.
+  const services = [...own, ...byId.values()].map((each) => {
+    const added = attachedChecks.flatMap(({ check, instance }) =>
+      instance === each.id ? check : [],
+    );
+    const kept = each.checks.filter(({ id }) => added.every((check) => check.id !== id));
+    return added.length === 0 ? each : { ...each, checks: [...kept, ...added] };
+  });
+  return {
+    services,
+    checks: checks.map(asDeclared),
+    attachedChecks: attachedChecks.filter(({ instance }) =>
+      services.every(({ id }) => id !== instance),
+    ),
   };
 }
 

@@ -12,6 +12,7 @@ import {
 import { isDeclaredCheck } from "../core/definitions.ts";
 import { factsTextOf, gossips } from "../core/presence/fleet-agents.ts";
 import { FLEET_RENEW_EVERY_MS, mark, RENEW_EVERY_MS } from "../core/presence/presences.ts";
+import { type AttachedCheck, AttachedChecks } from "./attached-checks.ts";
 import type { Follower } from "./follower.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Timers } from "./ports.ts";
@@ -35,6 +36,7 @@ export interface OwnNodeParts {
   /** The same array for as long as nothing changes. */
   readonly declared: () => readonly Registration[];
   readonly declaredChecks?: () => readonly Check[];
+  readonly attachedChecks?: () => readonly AttachedCheck[];
   readonly follower: Follower;
   readonly link: ClusterLink;
   readonly timers: Timers;
@@ -45,6 +47,7 @@ export interface OwnNodeParts {
 export class OwnNode {
   readonly #parts: OwnNodeParts;
   readonly #renewEveryMs: number;
+  readonly #attached: AttachedChecks;
   /**
    * Identifies the cluster whose registry last listed this process under its node name. A restored
    * cluster counts as another one.
@@ -60,6 +63,7 @@ export class OwnNode {
 
   constructor(parts: OwnNodeParts) {
     this.#parts = parts;
+    this.#attached = new AttachedChecks(parts.definition.name, parts);
     this.#renewEveryMs = gossips(parts.definition) ? RENEW_EVERY_MS : FLEET_RENEW_EVERY_MS;
   }
 
@@ -109,7 +113,7 @@ export class OwnNode {
   /** Call this when the copy has changed. */
   changed(): void {
     if (this.record !== undefined) this.#heldIn = this.#parts.follower.origin;
-    else this.#wake();
+    if (this.record === undefined || this.#attached.isDue) this.#wake();
   }
 
   /** After a leave, the node is not in the registry until this is called. */
@@ -188,7 +192,10 @@ export class OwnNode {
       const ifVersion = follower.catalog.node(definition.name)?.version ?? 0;
       await this.#write({ kind: "claim-node", definition, ifVersion });
     }
-    if (this.record !== undefined) await this.#declare(this.record);
+    if (this.record === undefined) return;
+    await this.#declare(this.record).finally(() =>
+      this.#attached.mend((command) => this.#write(command)),
+    );
   }
 
   /** Each is registered once, so that a deregistration lasts until the next start. */

@@ -4,6 +4,7 @@ import type { Check, CheckResult, NodeDefinition, Registration } from "@caucus/k
 import type { Catalog, CatalogChange } from "../core/catalog.ts";
 import { type Rumour, Suspicions } from "../core/presence/suspicions.ts";
 import type { ServiceEntry, ServiceView } from "../core/service-view.ts";
+import type { AttachedCheck } from "./attached-checks.ts";
 import { Follower } from "./follower.ts";
 import { OwnChecks } from "./own-checks.ts";
 import { OwnNode } from "./own-node.ts";
@@ -28,6 +29,8 @@ export interface RegistryParts {
   readonly declared: () => readonly Registration[];
   /** The same for the checks of the node. They change only together with `declared`. Default none. */
   readonly declaredChecks?: () => readonly Check[];
+  /** @internal The same for the checks of instances that others register. Default none. */
+  readonly attachedChecks?: () => readonly AttachedCheck[];
   readonly link: ClusterLink;
   /** Undefined on an agent. */
   readonly leadership: Leadership | undefined;
