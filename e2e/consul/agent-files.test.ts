@@ -105,3 +105,42 @@ test("V21: a node is in maintenance for as long as the registry can't take a che
   await eventually("all checks fit", () => api.ok("PUT agent/reload"));
   assert.deepEqual(await api.ids("caucus?passing"), ["caucus"]);
 });
+
+test("V21: a check in a file runs for a service from the API, in each life of that service", async () => {
+  await using folder = await temporaryFolder();
+  const write = (...checks: object[]) =>
+    writeFile(join(folder.path, "a.json"), JSON.stringify({ checks }));
+  const beat = { name: "beat", service_id: "web", ttl: "1h" };
+  const port = { name: "port", service_id: "web", http: "http://127.0.0.1:1/", interval: "1h" };
+  await write(beat, port);
+  await using cluster = await RegistryCluster.start();
+  const agent = await cluster.addAgent("edge", ["--consul-config-dir", folder.path]);
+  const api = new ConsulApi(agent);
+  const becomes = (wanted: string) =>
+    eventually(wanted, async () => {
+      const checks = Object.values(await api.ok<Record<string, CheckBody>>("agent/checks"));
+      const shown = checks.map(({ CheckID, Status }) => `${CheckID} ${Status}`);
+      assert.equal(shown.sort().join(), wanted);
+    });
+  await api.settled();
+  await becomes("");
+  await api.ok("PUT agent/reload");
+  await write(beat, { ...port, service_id: "wbe" });
+  await api.refuses(400, /"port" has the service_id "wbe"/, "PUT agent/reload");
+  await write(beat, port);
+
+  await api.register({ Name: "web" });
+  await becomes("beat critical,port critical");
+  await api.ok("PUT agent/service/deregister/web");
+  await api.register({ Name: "web", Check: { CheckID: "own", TTL: "1h" } });
+  await becomes("beat critical,own critical,port critical");
+  await api.ok("PUT agent/check/pass/beat");
+
+  await agent.kill("SIGTERM");
+  await write(beat);
+  await agent.start();
+  await becomes("beat passing,own critical");
+  await write();
+  await api.ok("PUT agent/reload");
+  await becomes("own critical");
+});

@@ -27,6 +27,8 @@ const TAKEN: readonly (readonly string[])[] = [
   [web(`port = 1 check ${beat("first")}`), web("port = 2")],
   ['check { name = "late" service_id = "web" ttl = "1h" status = "passing" }', web("")],
   Array.from({ length: 17 }, (_, at) => `check { name = "c${at}" ttl = "1h" }`),
+  ['{"checks": [{"name": "d", "ttl": "1h", "notes": "a"}, {"name": "d", "ttl": "2h"}]}'],
+  ['{"service": {"name": "web", "tags": [null], "meta": {"a": null}, "tagged_addresses": []}}'],
 ];
 const REFUSED: readonly string[] = [
   web(`chek ${beat("")}`),
@@ -57,7 +59,9 @@ test(
   withPrograms(["consul"], async (stage) => {
     const directory = join(stage.folder, "consul.d");
     await mkdir(directory);
-    const { address } = await startConsul(stage, {}, ["-config-dir", directory]);
+    // Without a directory, Consul forgets at a reload what was registered over HTTP.
+    const kept = { data_dir: join(stage.folder, "consul") };
+    const { address } = await startConsul(stage, kept, ["-config-dir", directory]);
     const cluster = await RegistryCluster.start({ flags: ["--consul-config-dir", directory] });
     stage.adopt(cluster);
     const [theirs, ours] = [
@@ -84,5 +88,22 @@ test(
     const before = await declaredIn(ours);
     for (const text of REFUSED) await reload([text], [500, 400]);
     assert.deepEqual(await declaredIn(ours), before);
+
+    const lone = ['check { name = "c" service_id = "db" ttl = "1h" status = "passing" }'];
+    const call = async (path: string, body?: object) => {
+      for (const api of [theirs, ours]) await api.ok(`PUT agent/${path}`, body);
+    };
+    for (const step of [
+      () => call("service/register", { Name: "db" }).then(() => reload(lone, [200, 200])),
+      () => call("service/register", { Name: "db", Port: 2 }),
+      () => call("service/register?replace-existing-checks=true", { Name: "db" }),
+      () => reload(lone, [200, 200]),
+      () => call("check/deregister/c"),
+      () => reload(lone, [200, 200]),
+      () => reload([], [200, 200]),
+    ]) {
+      await step();
+      assert.deepEqual(await declaredIn(ours), await declaredIn(theirs), `${step}`);
+    }
   }),
 );

@@ -37,7 +37,7 @@ import { registerCatalogWrites } from "./writes/catalog-writes.ts";
 export { AclCopy } from "./acl/acl-copy.ts";
 export { type AclMistake, adoptDatacenter } from "./acl/stored-acls.ts";
 export { HIDDEN } from "./acl/tokens.ts";
-export { type AgentFile, readAgentFiles } from "./files/agent-files.ts";
+export { type AgentFile, type AgentFiles, readAgentFiles } from "./files/agent-files.ts";
 export { NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "./reads/records.ts";
 export { entryIn } from "./writes/catalog-entry.ts";
 

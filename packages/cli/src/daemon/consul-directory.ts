@@ -2,7 +2,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { CaucusError, type Logger } from "@caucus/base";
-import { type AgentFile, readAgentFiles } from "@caucus/consul/internal";
+import { type AgentFile, type AgentFiles, readAgentFiles } from "@caucus/consul/internal";
 import type { RegistryOptions, RunningRegistry } from "@caucus/registry";
 import { readFailureText, readTextFile } from "../framework/text-file.ts";
 
@@ -16,17 +16,19 @@ export function withConsulDirectory(
   start: (options: RegistryOptions) => RunningRegistry,
 ): RunningRegistry {
   if (directory === undefined) return start({});
-  let hasStarted = false;
-  const registry = start({
+  /** Undefined until the start has read the files. */
+  let earlier: AgentFiles | undefined;
+  const registry: RunningRegistry = start({
     declarations() {
-      const { checks, critical, mistakes, services, warnings } = inDirectory(directory, () => {
+      const files = inDirectory(directory, () => {
         const read = readAgentFiles(filesIn(directory));
         // V21: a reload can keep what the node has. A start can't, and its clients need the node.
-        if (hasStarted && read.mistakes.length > 0)
-          throw new Error(read.mistakes.slice(0, TOLD_MISTAKES_MAX).join("; "));
+        const found = earlier ? [...read.mistakes, ...unknownIds(read, earlier, registry)] : [];
+        if (found.length > 0) throw new Error(found.slice(0, TOLD_MISTAKES_MAX).join("; "));
         return read;
       });
-      hasStarted = true;
+      earlier = files;
+      const { attachedChecks, checks, critical, mistakes, services, warnings } = files;
       for (const warning of warnings) logger.warn(`--consul-config-dir: ${warning}`);
       for (const mistake of mistakes) logger.warn(`--consul-config-dir has a mistake: ${mistake}`);
       for (const id of critical) {
@@ -36,7 +38,7 @@ export function withConsulDirectory(
       logger.info(
         `--consul-config-dir has ${services.length} services, and ${checks.length} checks of the node`,
       );
-      return { services, checks };
+      return { services, checks, attachedChecks };
     },
   });
   const reload = (): void =>
@@ -47,6 +49,22 @@ export function withConsulDirectory(
       );
   process.on("SIGHUP", reload);
   return { ...registry, stop: () => registry.stop().finally(() => process.off("SIGHUP", reload)) };
+}
+
+/** Like Consul, a reload takes a new `service_id` without an instance for a typo. A known one may be away. */
+function unknownIds(
+  read: AgentFiles,
+  earlier: AgentFiles,
+  { registry }: RunningRegistry,
+): string[] {
+  const known = new Set(earlier.attachedChecks.map(({ instance }) => instance));
+  return read.attachedChecks.flatMap(({ check, instance }) =>
+    known.has(instance) ||
+    !registry.isLoaded ||
+    registry.catalog().instance(registry.nodeName, instance)
+      ? []
+      : `the check ${JSON.stringify(check.id)} has the service_id ${JSON.stringify(instance)}, which no file has, and which is not registered on this node`,
+  );
 }
 
 /** As Consul does: those with its two endings, by their names, and none in further folders. */

@@ -85,16 +85,17 @@ test("V21: a mistake names its file, and makes its instance critical, or the nod
     [web("port = 1 Port = 2"), /given again/, "web"],
     [web('kind = "typcal"'), /Kind must be/, "web"],
     [web('address = "h:1" port = 2'), /has the port 1/, "web"],
-    [web("check {}"), /is empty/, "web"],
+    [web("check {}"), /is empty/, ""],
+    [web('"//" = "ours" _comment = "x"'), /is unknown/, ""],
+    [web('description { ttl = "1h" }'), /is unknown/, "web"],
+    [web("connect { proxy {} }"), /is unknown/, ""],
     [web('checks = [{ ttl = "1h" }, "x"]'), /must be a block/, "web"],
     [web('connect { check { ttl = "1h" } }'), /"check" is unknown/, "web"],
-    [web(many(1).repeat(2)), /id of another/, "web"],
     [web(`${many(16)} prot = 1`), /"prot"/, "web"],
     [web('check { id = "sql" ttl = "1h" }'), /id of another in f1/, "web"],
     ['sevice { name = "web" }', /"sevice" is no setting/, "web"],
     ['chek { name = "c" service_id = "db" ttl = "1h" }', /"chek" is no setting/, "db"],
     ['check { name = "c" service_id = "db" ttl = "1" }', /duration/, "db"],
-    ['check { name = "c" service_id = "bd" ttl = "1h" }', /no file has/, "node"],
     ["service { port = 1 }", /Name is missing/, "node"],
     ['service = "a"', /must be a block/, "node"],
     ["service {", /line 1/, "node"],
@@ -117,18 +118,95 @@ test("V21: a mistake names its file, and makes its instance critical, or the nod
   }
 });
 
-test("V21: whichever character of a file is lost, its instance keeps both checks or is critical", () => {
+test("V21: whichever character of a file is lost, both checks are kept, or something is critical", () => {
   const text = `service { name = "web" check { tcp = "h:1" interval = "1s" } }
     checks = [{ id = "beat" service_id = "web" ttl = "1h" }]`;
   for (let at = 0; at < text.length; at++) {
     const damaged = text.slice(0, at) + text.slice(at + 1);
-    const { checks, services } = read(damaged);
+    const { attachedChecks, checks, services, warnings } = read(damaged);
     const all = [...checks, ...services.flatMap((each) => each.checks)];
-    assert.ok(all.length === 2 || all.some(isStuck), damaged);
+    assert.equal(/which no file has/.test(warnings.join()), attachedChecks.length > 0, damaged);
+    assert.ok(all.length + attachedChecks.length === 2 || all.some(isStuck), damaged);
   }
 });
 
 test("a port in an address becomes the port of the instance", () => {
   const [web] = read('service { name = "web" address = "[::1]:81" }').services;
   assert.deepEqual([web?.address, web?.port], ["::1", 81]);
+});
+
+test("V21: checks with one id make nothing critical, and only one that could never pass is replaced", () => {
+  const ttl = (notes: string) => `check { id = "a" ttl = "1h" notes = "${notes}" }`;
+  const tcp = (notes: string) =>
+    `check { id = "a" tcp = "h:1" interval = "1s" notes = "${notes}" }`;
+  const service = (name: string, more: string) => `service { name = "${name}" ${more} }`;
+  for (const [texts, wanted] of [
+    [[ttl("x") + ttl("y")], "a=y"],
+    [[ttl("x") + tcp("y")], "a=y"],
+    [[`check { id = "a" args = ["df"] }${tcp("y")}`], "a=y"],
+    [[tcp("x") + tcp("x")], "a=x"],
+    [[tcp("x") + tcp("y")], "a-2=x a=y"],
+    [[`${tcp("x") + tcp("y") + ttl("z")} check { id = "a-2" ttl = "1h" }`], "a-2= a-3=x a-4=y a=z"],
+    [[tcp("x"), tcp("y")], "a=y"],
+    [[service("web", tcp("x") + tcp("y"))], "web/a-2=x web/a=y"],
+    [[service("web", tcp("x")) + service("web", tcp("y"))], "web/a=y"],
+    [[service("web", tcp("x")), service("db", ttl("y"))], "db/a=y web/a-2=x"],
+    [[service("web", ttl("x")), tcp("y")], "a-2=y web/a=x"],
+  ] as const) {
+    const { checks, mistakes, services, warnings } = read(...texts);
+    const shown = [{ id: "", checks }, ...services].flatMap((holder) =>
+      holder.checks.map(({ id, notes }) => `${holder.id && `${holder.id}/`}${id}=${notes}`),
+    );
+    assert.deepEqual([shown.sort().join(" "), mistakes], [wanted, []], texts.join());
+    assert.match(warnings.join(), /the check "a" (replaces|has the id of another)/, texts.join());
+  }
+});
+
+test("V21: what Consul takes and has a safe reading is no mistake", () => {
+  const probe = { http: "http://h/", interval: "1s" };
+  const json = (more: object) => read(JSON.stringify({ service: { name: "web", ...more } }));
+  for (const [given, meant] of [
+    [{ meta: [], tagged_addresses: [], connect: [], weights: { passing: null } }, {}],
+    [
+      { tags: [null], meta: { a: null } },
+      { tags: [""], meta: { a: "" } },
+    ],
+    [{ port: 1, Port: 1 }, { port: 1 }],
+    [{ address: "[::1]" }, { address: "::1" }],
+    [{ address: "0.0.0.0" }, {}],
+    [{ address: "[::]:81" }, { port: 81 }],
+    [{ check: { ...probe, header: [], timeout: "-1s", status: "Passing" } }, { check: probe }],
+    [
+      {
+        check: {
+          ...probe,
+          deregister_critical_service_after: "720h",
+          success_before_passing: 5000,
+        },
+      },
+      {
+        check: {
+          ...probe,
+          deregister_critical_service_after: "336h",
+          success_before_passing: 1000,
+        },
+      },
+    ],
+  ] as const) {
+    const { mistakes, services } = json(given);
+    assert.deepEqual([services, mistakes], [json(meant).services, []], JSON.stringify(given));
+  }
+});
+
+test("V21: a check may name a service that no file has, and its mistakes make only that one critical", () => {
+  const { attachedChecks, checks, critical, warnings } = read(
+    'check { name = "a" service_id = "web" ttl = "1h" }',
+    'check { name = "b" service_id = "db" ttl = "1" }',
+  );
+  assert.deepEqual(
+    attachedChecks.map(({ check, instance }) => `${instance} ${check.id}`),
+    ["web a", "db _file_mistake:db"],
+  );
+  assert.deepEqual([checks, critical], [[], ["db"]]);
+  assert.match(warnings.join(), /^f0: the check "a" .* "web", which no file has/);
 });

@@ -10,10 +10,11 @@ import {
   type Registration,
   registrationProblem,
 } from "@caucus/registry";
-import { checksProblem, nodeChecksMax } from "@caucus/registry/internal";
+import { type AttachedCheck, checksProblem, nodeChecksMax } from "@caucus/registry/internal";
 import { quote } from "@caucus/server/internal/http";
 import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../hcl/parse-hcl.ts";
 import { AGENT_SETTINGS } from "./agent-settings.ts";
+import { type HeldCheck, withUniqueIds } from "./check-ids.ts";
 import {
   definitionsAt,
   type FileReport,
@@ -33,6 +34,8 @@ export interface AgentFiles {
   readonly services: readonly Registration[];
   /** Of the node. */
   readonly checks: readonly Check[];
+  /** Of instances that no file has. */
+  readonly attachedChecks: readonly AttachedCheck[];
   /** Each begins with the name of its file, like the mistakes. */
   readonly warnings: readonly string[];
   readonly mistakes: readonly string[];
@@ -42,13 +45,6 @@ export interface AgentFiles {
 
 /** Stands for the node where the id of an instance is expected. */
 const NODE = "";
-
-interface HeldCheck {
-  readonly file: string;
-  /** The id of its instance, or `NODE`. */
-  readonly holder: string;
-  readonly check: Check;
-}
 
 /** A service or check replaces one with the same id in an earlier file. Never throws. */
 export function readAgentFiles(files: readonly AgentFile[]): AgentFiles {
@@ -61,7 +57,7 @@ class AgentDirectory {
   readonly #services = new Map<string, Registration>();
   /** The ids that services of Connect have or may have. Their checks are ignored with them. */
   readonly #proxies = new Set<string>();
-  readonly #innerChecks: HeldCheck[] = [];
+  #innerChecks: HeldCheck[] = [];
   readonly #loneChecks: HeldCheck[] = [];
   readonly #warnings: string[] = [];
   readonly #mistakes: { readonly holder: string | undefined; readonly text: string }[] = [];
@@ -91,11 +87,7 @@ class AgentDirectory {
       const problem = this.#problemOf(holder, checksOf(holder));
       if (problem !== undefined) this.#note(all.at(-1)?.file ?? "", holder, problem);
     }
-    const critical = new Set(
-      this.#mistakes.flatMap(({ holder }) =>
-        holder === undefined ? [] : this.#services.has(holder) ? holder : NODE,
-      ),
-    );
+    const critical = new Set(this.#mistakes.flatMap(({ holder }) => holder ?? []));
     const marked = (holder: string): Check[] => {
       if (!critical.has(holder)) return checksOf(holder);
       const all = [mistakeCheckOf(holder), ...checksOf(holder)];
@@ -108,30 +100,38 @@ class AgentDirectory {
         ? whole
         : newRegistration({ id, service, checks });
     });
+    const attachedChecks = [...new Set([...held.keys(), ...critical])]
+      .filter((holder) => this.#isForeign(holder))
+      .flatMap((instance) => marked(instance).map((check) => ({ instance, check })));
     const mistakes = this.#mistakes.map(({ text }) => text);
     return {
       services,
       checks: marked(NODE),
+      attachedChecks,
       warnings: this.#warnings,
       mistakes,
       critical: [...critical],
     };
   }
 
-  /** Returns the id of the instance. If no more can be read, it has only that and its name. */
+  /** Returns the id of the instance, or `NODE` if it has no valid one. If no more can be read, it has only that and its name. */
   #addService(file: string, block: HclBlock): string {
     const bare = newRegistration({ service: textAt(block, "name"), id: textAt(block, "id") });
-    const { id: holder } = bare;
+    const holder = registrationProblem(bare) === undefined ? bare.id : NODE;
     const isRead = this.#attempt(file, holder, (report) => {
       const service = serviceIn(block, report);
       this.#proxies.add(service === undefined ? holder : `${holder}-sidecar-proxy`);
       if (service === undefined) return;
-      if (this.#services.has(holder))
+      if (this.#services.has(holder)) {
         report.warn(`the service ${quote(holder)} replaces an earlier one with its id`);
+        this.#innerChecks = this.#innerChecks.map((each) =>
+          each.holder === holder ? { ...each, isSuperseded: true } : each,
+        );
+      }
       this.#services.set(holder, service);
       for (const check of service.checks) this.#innerChecks.push({ file, holder, check });
     });
-    if (!isRead && registrationProblem(bare) === undefined) this.#services.set(holder, bare);
+    if (!isRead && holder !== NODE) this.#services.set(holder, bare);
     return holder;
   }
 
@@ -145,46 +145,37 @@ class AgentDirectory {
       this.#note(file, holder, `${quote(name)} is no setting of Consul`);
   }
 
-  /** The ids of checks are unique on a node, so a check that loses its id would be dropped. */
   #checksByHolder(): Map<string, HeldCheck[]> {
-    const byId = new Map<string, HeldCheck>();
-    for (const each of [...this.#innerChecks, ...this.#loneChecks]) {
-      const {
-        check: { id },
-        file,
-        holder,
-      } = each;
-      const rival = byId.get(id);
-      if (rival !== undefined && (rival.holder !== holder || rival.file === file))
-        this.#note(
-          rival.file,
-          rival.holder,
-          `the check ${quote(id)} has the id of another in ${file}`,
-        );
-      else if (rival !== undefined)
-        this.#warnings.push(`${file}: the check ${quote(id)} replaces that of ${rival.file}`);
-      if (holder === NODE || this.#services.has(holder)) byId.set(id, each);
-      else if (this.#proxies.has(holder))
-        this.#warnings.push(`${file}: the check ${quote(id)} is ignored, like its service`);
-      else
-        this.#note(
-          file,
-          NODE,
-          `the check ${quote(id)} has the service_id ${quote(holder)}, which no file has`,
-        );
-    }
+    const warn = ({ file }: HeldCheck, text: string): void =>
+      void this.#warnings.push(`${file}: ${text}`);
+    const wanted = [...this.#innerChecks, ...this.#loneChecks].filter((each) => {
+      const { check, holder } = each;
+      if (!this.#isForeign(holder)) return true;
+      const isOfProxy = this.#proxies.has(holder);
+      const fate = isOfProxy
+        ? "is ignored, like its service"
+        : `has the service_id ${quote(holder)}, which no file has, so it runs only while somebody else has registered that instance`;
+      warn(each, `the check ${quote(check.id)} ${fate}`);
+      return !isOfProxy;
+    });
     const held = new Map<string, HeldCheck[]>();
-    for (const each of byId.values()) {
+    const mistake = ({ file, holder }: HeldCheck, text: string): void =>
+      this.#note(file, holder, text);
+    for (const each of withUniqueIds(wanted, { warn, mistake })) {
       if (!held.has(each.holder)) held.set(each.holder, []);
       held.get(each.holder)?.push(each);
     }
     return held;
   }
 
+  #isForeign(holder: string): boolean {
+    return holder !== NODE && !this.#services.has(holder);
+  }
+
   #problemOf(holder: string, checks: readonly Check[]): string | undefined {
     const service = this.#services.get(holder);
     return service === undefined
-      ? checksProblem(checks, nodeChecksMax())
+      ? checksProblem(checks, holder === NODE ? nodeChecksMax() : undefined)
       : registrationProblem({ ...service, checks });
   }
 
@@ -194,6 +185,7 @@ class AgentDirectory {
       read({
         warn: (text) => void this.#warnings.push(`${file}: ${text}`),
         mistake: (text) => this.#note(file, holder, text),
+        harmlessMistake: (text) => this.#note(file, undefined, text),
       });
       return true;
     } catch (thrown) {

@@ -1,9 +1,10 @@
 /** Reads one service or check of a file: first into the form that the HTTP API takes, then like a request. */
-import { parseAddress } from "@caucus/base";
+import { isDeepStrictEqual } from "node:util";
+import { parseAddress, parseIp } from "@caucus/base";
 import { type Check, newCheck, type Registration, registrationProblem } from "@caucus/registry";
-import { checksProblem } from "@caucus/registry/internal";
+import { checksProblem, TIME_MS_MAX } from "@caucus/registry/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
-import { blocksOf, type HclBlock, type HclValue } from "../hcl/parse-hcl.ts";
+import { blocksOf, HclBlock, type HclValue } from "../hcl/parse-hcl.ts";
 import { checkedId, readCheck, readRegistration, required } from "../writes/definitions.ts";
 import { Fields, keyOf } from "../writes/fields.ts";
 
@@ -15,14 +16,29 @@ const NOT_RUN =
 const CONNECT_KINDS = /^(connect-proxy|(mesh|terminating|ingress|api)-gateway)$/;
 /** The keys of these blocks are the user's own, so their spelling counts. */
 const MAPS = ["meta", "header", "taggedaddresses"];
+/** JSON has no comments, so people write them as fields. */
+const COMMENT = /^(\/\/|#|_*(comments?|description|notes?)$)/i;
+/** Values that Consul takes, and for which the default is safe: a check then begins as critical, or never deregisters. */
+const UNUSABLE: ReadonlyMap<string, RegExp> = new Map([
+  ["status", /^(?!(passing|warning|critical|unknown|)$)/],
+  ["timeout", /^-/],
+  ["deregistercriticalserviceafter", /^-/],
+]);
+/** How many results in a row a check of the registry can wait for. */
+const RESULTS_MAX = 1_000;
 
 export interface FileReport {
   warn(text: string): void;
   /** For a mistake after which the rest of the definition can still be read. Others are thrown. */
   mistake(text: string): void;
+  /** For a mistake by which nothing is lost. A reload refuses it, as Consul does, but nothing becomes critical. */
+  harmlessMistake(text: string): void;
 }
 
-/** Undefined for a proxy or gateway. @throws CaucusError `invalid_argument` */
+/**
+ * Undefined for a proxy or gateway. Several of its checks may have one id.
+ * @throws CaucusError `invalid_argument`
+ */
 export function serviceIn(block: HclBlock, report: FileReport): Registration | undefined {
   if (CONNECT_KINDS.test(textAt(block, "kind"))) {
     report.warn(
@@ -30,8 +46,9 @@ export function serviceIn(block: HclBlock, report: FileReport): Registration | u
     );
     return undefined;
   }
-  const { weights, ...own } = objectOf(block.items.filter(([name]) => !/^checks?$/i.test(name)));
-  const checks = definitionsAt(block, "check").map(checkObjectOf);
+  const items = withoutComments(block, report).filter(([name]) => !/^checks?$/i.test(name));
+  const { weights, ...own } = objectOf(items);
+  const checks = definitionsAt(block, "check").map((each) => checkObjectOf(each, report));
   // A file's default for each weight is 1, and a request's is 0.
   const body = {
     ...own,
@@ -42,21 +59,26 @@ export function serviceIn(block: HclBlock, report: FileReport): Registration | u
   const connect = fields.object("Connect");
   if (connect !== undefined) report.warn('"connect" of a service is ignored');
   for (const name of ["Native", "SidecarService"]) connect?.take(name);
+  if (connect?.take("Proxy") !== undefined)
+    report.harmlessMistake('"proxy" of "connect" is unknown');
   connect?.finish();
   fields.passOver("Proxy SocketPath Ports");
-  const service = withoutPortInAddress(
-    readRegistration(fields, (check, id, name) => checkIn(check, id, name, report)),
-  );
-  if (service.checks.length < checks.length)
-    report.mistake("a check is empty, or has the id of another");
+  const read: Check[] = [];
+  const registration = readRegistration(fields, (given, id, name) => {
+    const check = checkIn(given, id, name, report);
+    read.push(check);
+    return check;
+  });
+  if (read.length < checks.length) report.harmlessMistake("a check is empty");
+  const service = withHostAsAddress(registration, report);
   const problem = registrationProblem(service);
   if (problem !== undefined) throw invalid(problem);
-  return service;
+  return { ...service, checks: read };
 }
 
 /** A check outside of a service. @throws CaucusError `invalid_argument` */
 export function loneCheckIn(block: HclBlock, report: FileReport): Check {
-  const fields = fieldsOf("check", checkObjectOf(block), report);
+  const fields = fieldsOf("check", checkObjectOf(block, report), report);
   fields.text("ServiceID");
   const id = fields.text("CheckID");
   const name = id === "" ? required(fields, "Name") : fields.text("Name") || id;
@@ -71,7 +93,10 @@ export function definitionsAt({ items }: HclBlock, kind: "service" | "check"): H
   return [`${kind}s`, kind]
     .flatMap((wanted) => items.filter(([name]) => name.toLowerCase() === wanted))
     .flatMap(([, value]) => {
-      const blocks = blocksOf(value);
+      // A null among the checks of a service is an empty check.
+      const blocks = blocksOf(
+        Array.isArray(value) ? value.map((each) => each ?? new HclBlock()) : value,
+      );
       if (blocks === undefined) throw invalid(`a ${kind} must be a block`);
       return blocks;
     });
@@ -96,14 +121,23 @@ function fieldsOf(kind: string, body: object, report: FileReport): Fields {
   });
 }
 
-/** Blocks of one name are merged. Of other values, the last counts. */
+function withoutComments({ items }: HclBlock, report: FileReport, own?: string): HclBlock["items"] {
+  return items.filter(([name, value]) => {
+    const isComment = typeof value === "string" && COMMENT.test(name) && keyOf(name) !== own;
+    if (isComment) report.harmlessMistake(`${quote(name)} is unknown`);
+    return !isComment;
+  });
+}
+
+/** Blocks of one name are merged. Of other values, the last counts. As in Consul, null is a default value. */
 function objectOf(items: HclBlock["items"], isMap = false): Record<string, unknown> {
   const groups = new Map<string, { name: string; values: HclValue[] }>();
   for (const [name, value] of items) {
     const key = isMap ? name : keyOf(name);
     const group = groups.get(key) ?? { name, values: [] };
-    if (group.name !== name) throw invalid(`${quote(group.name)} is given again as ${quote(name)}`);
-    group.values.push(value);
+    if (group.name !== name && !isDeepStrictEqual(group.values, [value]))
+      throw invalid(`${quote(group.name)} is given again as ${quote(name)}`);
+    if (group.name === name) group.values.push(value);
     groups.set(key, group);
   }
   const plain = (key: string, values: readonly HclValue[]): unknown => {
@@ -113,35 +147,62 @@ function objectOf(items: HclBlock["items"], isMap = false): Record<string, unkno
         blocks.flatMap((each) => each.items),
         !isMap && MAPS.includes(key),
       );
-    return values.at(-1);
+    const last = values.at(-1);
+    if (!Array.isArray(last)) return last ?? (isMap ? "" : undefined);
+    // Some languages write an empty map as an empty list.
+    const isBlock = !isMap && [...MAPS, "connect", "weights"].includes(key);
+    return isBlock && last.length === 0 ? undefined : last.map((each) => each ?? "");
   };
   return Object.fromEntries(
-    [...groups].map(([key, { name, values }]) => [
-      isMap ? name : name.toLowerCase(),
-      plain(key, values),
-    ]),
+    [...groups]
+      .map(([key, { name, values }]) => [isMap ? name : name.toLowerCase(), plain(key, values)])
+      .filter(([, value]) => value !== undefined),
   );
 }
 
 /** A file calls the id of a check `id`, and a request `CheckID`. */
-function checkObjectOf({ items }: HclBlock): object {
+function checkObjectOf(block: HclBlock, report: FileReport): object {
+  const items = withoutComments(block, report, "notes").filter(([name, value]) => {
+    const isUnusable = typeof value === "string" && UNUSABLE.get(keyOf(name))?.test(value) === true;
+    if (isUnusable) report.warn(`${quote(name)} of a check is ignored, as it is ${quote(value)}`);
+    return !isUnusable;
+  });
   const { id, ...others } = objectOf(items);
   return id === undefined ? others : { CheckID: id, ...others };
 }
 
 /** Consul stores any text as an address. Here it must be a host, since DNS answers with it. */
-function withoutPortInAddress(service: Registration): Registration {
-  const { host: address, port } = parseAddress(service.address) ?? {};
-  if (address === undefined || port === undefined) return service;
-  if (service.port === 0 || service.port === port) return { ...service, address, port };
-  throw invalid(`address has the port ${port}, but port is ${service.port}`);
+function withHostAsAddress(service: Registration, { warn }: FileReport): Registration {
+  const { address: given } = service;
+  const { host = given, port } = parseAddress(given) ?? parseAddress(`${given}:0`, 0) ?? {};
+  if (port && service.port !== 0 && service.port !== port)
+    throw invalid(`address has the port ${port}, but port is ${service.port}`);
+  const isAny = parseIp(host)?.every((octet) => octet === 0) === true;
+  if (isAny) warn(`the address ${quote(given)} is replaced by that of the node`);
+  return { ...service, address: isAny ? "" : host, port: port || service.port };
+}
+
+/** Consul has no upper limits for these. */
+function withinLimits(check: Check, { warn }: FileReport): Check {
+  const limited = {
+    ...check,
+    removeAfterMs: Math.min(check.removeAfterMs, TIME_MS_MAX),
+    successesToPass: Math.min(check.successesToPass, RESULTS_MAX),
+    failuresToWarn: Math.min(check.failuresToWarn, RESULTS_MAX),
+    failuresToFail: Math.min(check.failuresToFail, RESULTS_MAX),
+  };
+  if (!isDeepStrictEqual(limited, check))
+    warn(
+      `the check ${quote(check.id)} is limited to 14 days until a deregistration, and to ${RESULTS_MAX} results in a row`,
+    );
+  return limited;
 }
 
 /** Leaving out a check that can't be run would make its instance look healthier than it may be. */
-function checkIn(fields: Fields, id: string, name: string, { warn }: FileReport): Check {
+function checkIn(fields: Fields, id: string, name: string, report: FileReport): Check {
   const setting = NOT_RUN.find((each) => [fields.take(each) ?? []].flat().some(Boolean));
-  if (setting === undefined) return readCheck(fields, id, name);
+  if (setting === undefined) return withinLimits(readCheck(fields, id, name), report);
   const output = `Caucus does not run a check with ${setting}; replace it with one of HTTP, TCP or gRPC, or send heartbeats to one with a TTL`;
-  warn(`the check ${quote(id)} counts as critical. ${output}`);
+  report.warn(`the check ${quote(id)} counts as critical. ${output}`);
   return newCheck({ id: checkedId(id), name, type: "manual", notes: fields.text("Notes"), output });
 }
