@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import fs from "node:fs";
 import { test } from "node:test";
 import { FULL_MEMORY_MB, MEMORY_MB_MIN, memorySizes } from "@caucus/base/internal";
 import { planMemory } from "./memory-plan.ts";
@@ -30,6 +31,25 @@ test("the container's limit is the default, and a larger sum gets a warning", (t
   const given = planMemory({ ...MEMBER, memoryMb: 900 }, {});
   assert.equal(given.sumMb, 900);
   assert.match(`${given.warning}`, /but --memory-mb is 900;/);
+});
+
+test("the soft limit of cgroup v1 is no limit, although Node.js reports it", (t) => {
+  t.mock.method(process, "constrainedMemory", () => 300 * MIB);
+  const files = new Map<unknown, string>();
+  t.mock.method(fs, "readFileSync", (path: unknown) => files.get(path) ?? assert.fail("ENOENT"));
+  // A container sees its own group at the root of the mount.
+  for (const [group, hard, sumMb] of [
+    ["/docker/a", 600 * MIB, 629],
+    ["", 600 * MIB, 629],
+    ["", 2 ** 63 - 4_096, undefined],
+  ] as const) {
+    files.clear();
+    files.set("/proc/self/cgroup", "5:cpu:/\n4:memory:/docker/a\n0::/\n");
+    files.set(`/sys/fs/cgroup/memory${group}/memory.soft_limit_in_bytes`, `${300 * MIB}\n`);
+    files.set(`/sys/fs/cgroup/memory${group}/memory.limit_in_bytes`, `${hard}\n`);
+    const plan = planMemory(MEMBER, {});
+    assert.deepEqual([plan.sumMb, plan.warning], [sumMb, undefined]);
+  }
 });
 
 test("an option overrides its part, even with its default value", () => {

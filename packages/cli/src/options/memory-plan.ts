@@ -1,3 +1,4 @@
+import fs from "node:fs";
 import { totalmem } from "node:os";
 import { CaucusError } from "@caucus/base";
 import { MEMORY_MB_MIN, type MemorySizes, memorySizes } from "@caucus/base/internal";
@@ -41,7 +42,31 @@ export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
 
 /** For no limit, Node.js reports undefined, 0, about 2 ** 63 or 2 ** 64, depending on its version and the cgroup's. */
 function containerLimitMb(): number | undefined {
-  const bytes = process.constrainedMemory();
+  const bytes = withoutSoftLimit(process.constrainedMemory());
   // Some sandboxes report their limit as the size of the machine, so an equal one counts.
   return bytes >= 1_000_000 && bytes <= totalmem() ? Math.floor(bytes / 1_000_000) : undefined;
+}
+
+/**
+ * Under cgroup v1, Node.js reports the lower of the soft and the hard limit. The soft one, which is
+ * Docker's `--memory-reservation`, only says whose pages go first when the machine is short of memory.
+ */
+function withoutSoftLimit(reported: number): number {
+  const group = /^\d+:memory:(.*)$/m.exec(textAt("/proc/self/cgroup"))?.[1] ?? "";
+  // A container sees its own group at the root of the mount.
+  for (const folder of [`/sys/fs/cgroup/memory${group}`, "/sys/fs/cgroup/memory"]) {
+    const soft = Number(textAt(`${folder}/memory.soft_limit_in_bytes`));
+    const hard = Number(textAt(`${folder}/memory.limit_in_bytes`));
+    if (hard > 0) return soft === reported ? hard : reported;
+  }
+  return reported;
+}
+
+/** Empty if the system has no such file. */
+function textAt(path: string): string {
+  try {
+    return fs.readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
 }
