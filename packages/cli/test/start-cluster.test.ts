@@ -54,6 +54,10 @@ test("secure refuses a client without the token, and a node joins by the cluster
   await using node = await startNode({ id: 2, join: endpoints, seed: endpoints, secretFile });
   await node.ready();
   assert.equal((await node.client.get("k"))?.value, "v");
+  await using agent = await startNode({ seed: endpoints, secretFile });
+  await agent.ready();
+  assert.equal((await cluster.client.auth.listTokens()).length, 1);
+  assert.equal((await agent.client.get("k"))?.value, "v");
   await cluster.stop();
   assert.equal(existsSync(secretFile), false);
 });

@@ -12,6 +12,8 @@ import { type WaitOptions, waitFor, whyNotForwarding, whyNotReady } from "./wait
 
 /** After its parent was killed, a node holds its ports and its directory for a moment. */
 const IN_USE_SECONDS = 3;
+/** The client of an agent replaces its token when that has expired. */
+const AGENT_TOKEN_TTL_MS = 3_600_000;
 
 /** The options of `caucus node`, with `dataDir` for `--data-dir` and so on. */
 export type StartNodeOptions = {
@@ -33,7 +35,10 @@ export interface ChildNode extends AsyncDisposable {
   /** The URL of etcd's API, and the `host:port` of DNS. Undefined if the node does not serve that. */
   readonly etcdEndpoint: string | undefined;
   readonly dnsAddress: string | undefined;
-  /** A client of this node alone. With the cluster's secret, it is root. */
+  /**
+   * A client of this node alone. With the cluster's secret, it is root. An agent takes only tokens, so its
+   * client gets an admin's token from `seed` at its first call.
+   */
   readonly client: Client;
   /** Undefined while no process runs. */
   readonly pid: number | undefined;
@@ -107,7 +112,7 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
     address,
     etcdEndpoint: etcdAddr && reachable(`${scheme}://${etcdAddr}`),
     dnsAddress: dnsAddr,
-    client,
+    client: id === undefined ? agentClientFor(client, endpoint, flags) : client,
     get pid(): number | undefined {
       return current.exit === undefined ? current.pid : undefined;
     },
@@ -132,6 +137,23 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
 export function clientFor(endpoints: readonly string[], { secretFile }: StartNodeOptions): Client {
   const access = endpoints[0]?.startsWith("https:") ? accessOptions({ secretFile }) : {};
   return createClient({ endpoints, ...access });
+}
+
+/** `plain` serves the probe of health, which needs no token and must work without members. */
+function agentClientFor(plain: Client, endpoint: string, flags: StartNodeOptions): Client {
+  const { secretFile, securityMode, seed = [] } = flags;
+  if (!secretFile || securityMode === "mixed" || seed.length === 0) return plain;
+  if (!endpoint.startsWith("https:")) return plain;
+  const token = async (): Promise<string> => {
+    const members = clientFor(
+      seed.map((address) => `https://${address}`),
+      flags,
+    );
+    const wanted = { name: "start-node", roles: ["admin"], ttlMs: AGENT_TOKEN_TTL_MS };
+    return (await members.auth.createToken(wanted)).token;
+  };
+  const client = createClient({ endpoints: [endpoint], ...accessOptions({ secretFile }), token });
+  return { ...client, health: plain.health };
 }
 
 function argumentsOf(flags: Omit<StartNodeOptions, "onLog">): string[] {
