@@ -46,6 +46,7 @@ describe("caucus demo", { concurrency: false }, () => {
       await using started = demo.started;
       const [write, consistentRead, read, cluster, register, ...more] = demo.curlLines;
       assert.deepEqual(more, []);
+      assert.doesNotMatch(started.output().out, /INFO.*The cluster is ready/s);
       assert.match(await shell(write), /"success":true/);
       assert.match(await shell(consistentRead), /"value":"world"/);
       // A local read may lag for a moment, but the printed command works immediately.

@@ -4,7 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { silentLogger } from "@caucus/base";
+import { type Logger, silentLogger } from "@caucus/base";
+import { EMPTY_CONFIGURATION } from "../src/core/configuration.ts";
 import type { Append } from "../src/core/message.ts";
 import { logChange } from "../src/driver/driver-log.ts";
 import { CoreCluster, configurationOf, keyOf } from "../testing/core-cluster.ts";
@@ -114,6 +115,18 @@ test("a change of leadership is told to people, once", () => {
     "another node is now the leader node 3",
     "the leader is no longer known",
   ]);
+});
+
+test("a leader is told only once the configuration has its label", () => {
+  const cluster = new CoreCluster({ voters: 3 });
+  const leader = cluster.elect();
+  const known = cluster.raft((leader % 3) + 1).view();
+  const unnamed = { ...known, configuration: { index: 0, configuration: EMPTY_CONFIGURATION } };
+  const logged: unknown[] = [];
+  const logger: Logger = { ...silentLogger, info: (_, fields) => logged.push(fields?.["leader"]) };
+  logChange(logger, undefined, unnamed);
+  logChange(logger, unnamed, known);
+  assert.deepEqual(logged, [`node ${leader}`]);
 });
 
 test("a leader that nobody answers says that it leads no more", () => {

@@ -63,20 +63,22 @@ export class DriverLog {
 export function logChange(logger: Logger, before: RaftView | undefined, now: RaftView): void {
   const { configuration, leader, role, term } = now;
   logger.debug("raft state", { role, term, leader, configurationIndex: configuration.index });
-  if (leader === before?.leader) return;
-  if (leader === undefined && before?.role === "leader") {
+  const [earlier, current] = [before && leaderOf(before), leaderOf(now)];
+  if (current?.key === earlier?.key) return;
+  if (current === undefined && before?.role === "leader") {
     logger.info("this node is no longer the leader", { term });
-  } else if (leader === undefined) {
-    logger.info("the leader is no longer known", { term, before: nameOf(before, before?.leader) });
+  } else if (current === undefined) {
+    logger.info("the leader is no longer known", { term, before: earlier?.name });
   } else if (role === "leader") logger.info("this node is now the leader", { term });
-  else logger.info("another node is now the leader", { term, leader: nameOf(now, leader) });
+  else logger.info("another node is now the leader", { term, leader: current.name });
 }
 
-/** The node's label, or its key if the configuration does not name it yet. */
-function nameOf(view: RaftView | undefined, key: MemberKey | undefined): string | undefined {
-  if (view === undefined || key === undefined) return key;
-  const member = memberOf(view.configuration.configuration, key);
-  return member === undefined ? key : `node ${member.label}`;
+/** A new member hears of its leader just before the configuration that has its label, so it waits for that. */
+function leaderOf(view: RaftView): { readonly key: MemberKey; readonly name: string } | undefined {
+  const { configuration, leader: key, role } = view;
+  const member = memberOf(configuration.configuration, key ?? "");
+  if (key === undefined || (member === undefined && role !== "leader")) return undefined;
+  return { key, name: member === undefined ? "this node" : `node ${member.label}` };
 }
 
 function asksForVotes(view: RaftView | undefined): boolean {

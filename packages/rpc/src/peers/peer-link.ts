@@ -265,11 +265,10 @@ export class PeerLink {
     if (refusal.reason === "OLD_COPY" && isPeer) registry.receipts.refused();
     if (refusal.reason === "WRONG_KEY" && refusal.key !== this.key) {
       this.#report(`the node at ${address} has key ${refusal.key}, not ${this.key}`);
-    } else {
+    } else if (refusal.reason === "NO_CLUSTER") {
       // A peer without a cluster will soon join one, so this needs no warning.
-      const level = refusal.reason === "NO_CLUSTER" ? "info" : "warn";
-      this.#report(`the peer at ${address} refuses this node: ${refusal.message}`, level);
-    }
+      this.#report(`the peer at ${address} is not ready yet, and says: ${refusal.message}`, "info");
+    } else this.#report(`the peer at ${address} refuses this node: ${refusal.message}`);
     this.#fail(refusal.message, address);
   }
 

@@ -62,7 +62,7 @@ export const DEMO_COMMAND: CliCommand = defineCommand<DemoFlags>({
   name: "demo",
   summary: `runs a cluster of ${DEMO_NODES} nodes on this machine to try out`,
   about: [
-    `Runs ${DEMO_NODES} nodes in separate processes on 127.0.0.1. Once the cluster is ready, prints curl, etcdctl and dig commands to try. All nodes stop on Ctrl+C, or when the program that started the demo ends.`,
+    `Runs ${DEMO_NODES} nodes in separate processes on 127.0.0.1. Once the cluster is ready, prints curl, etcdctl and dig commands to try. Until then, it shows only warnings and errors, unless the start fails or --log-level is debug. All nodes stop on Ctrl+C, or when the program that started the demo ends.`,
   ],
   schema: DEMO_SCHEMA,
   run: runDemo,
@@ -71,7 +71,11 @@ export const DEMO_COMMAND: CliCommand = defineCommand<DemoFlags>({
 /** By the time this settles, every process that it started has ended. */
 async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitName> {
   const ports = await choosePorts(flags);
-  const output = createDemoOutput(context.stdout, context.environment.NO_COLOR);
+  const output = createDemoOutput(
+    context.stdout,
+    context.environment.NO_COLOR,
+    flags.logLevel !== "debug",
+  );
   const scratch = flags.dataDir === undefined ? new ScratchFolder("caucus-demo-") : undefined;
   const dataDir = scratch?.path ?? resolve(flags.dataDir ?? "");
   const children: DemoChild[] = [];
@@ -98,6 +102,7 @@ async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitN
       children.push(child);
       return child;
     };
+    output.say(`starting ${DEMO_NODES} nodes`);
     for (const index of ports.api.keys()) start(index + 1);
     await watchOver(children, ports, dataDir, {
       output,
@@ -107,6 +112,7 @@ async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitN
       stop: stop.requested,
     });
   } finally {
+    output.endStart(true);
     await stopAll(children);
     await scratch?.remove();
     stop.dispose();
@@ -155,6 +161,7 @@ async function watchOver(
     if (files !== undefined) await prepareToken(client, files);
     context.stdout.write(welcomeText(nodes, dataDir, files));
   }
+  output.endStart(false);
   const revival = reviveOnSignal(children, start, output);
   const end = await Promise.race([stop, allEnded(children)]);
   revival.dispose();

@@ -6,23 +6,41 @@ import type { DemoFiles } from "./demo-security.ts";
 /** ANSI colours of the prefixes, one per node, then the demo's own. */
 const PREFIX_COLOURS = [36, 35, 33] as const;
 const OWN_COLOUR = 32;
+/** How a log line of the level info begins. */
+const INFO = '{"level":30,';
+/** A start that logs more is in trouble, so further lines are shown. */
+const HELD_MAX = 200;
 
 export interface DemoOutput {
   /** A line of one node, prefixed with its name. */
   nodeLine(label: number, line: string): void;
+  /** From now on, all lines of nodes are shown. Those that were held back are shown only after a failure. */
+  endStart(hasFailed: boolean): void;
   /** A line of the demo itself. */
   say(text: string): void;
 }
 
-export function createDemoOutput(sink: TextSink, noColour: string | undefined): DemoOutput {
+/** With `isQuiet`, lines of the level info are held back until `endStart`. */
+export function createDemoOutput(
+  sink: TextSink,
+  noColour: string | undefined,
+  isQuiet: boolean,
+): DemoOutput {
   const colour = wantsColour(sink, noColour);
   const paint = (text: string, code: number): string =>
     colour ? `\u001b[${code}m${text}\u001b[0m` : text;
   const print = createLinePrinter(colour);
+  let held: string[] | undefined = isQuiet ? [] : undefined;
   return {
     nodeLine(label, line): void {
       const code = PREFIX_COLOURS[(label - 1) % PREFIX_COLOURS.length] ?? OWN_COLOUR;
-      sink.write(`${paint(`n${label} |`, code)} ${print(line).trimEnd()}\n`);
+      const text = `${paint(`n${label} |`, code)} ${print(line).trimEnd()}\n`;
+      if (held !== undefined && held.length < HELD_MAX && line.startsWith(INFO)) held.push(text);
+      else sink.write(text);
+    },
+    endStart(hasFailed): void {
+      if (hasFailed && held !== undefined) sink.write(held.join(""));
+      held = undefined;
     },
     say(text): void {
       for (const line of text.split("\n")) sink.write(`${paint("demo |", OWN_COLOUR)} ${line}\n`);
