@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
+import v8 from "node:v8";
 import { FULL_MEMORY_MB, MEMORY_MB_MIN, memorySizes } from "@caucus/base/internal";
 import { planMemory } from "./memory-plan.ts";
 
@@ -35,6 +36,8 @@ test("the container's limit is the default, and a larger sum gets a warning", (t
 
 test("the soft limit of cgroup v1 is no limit, although Node.js reports it", (t) => {
   t.mock.method(process, "constrainedMemory", () => 300 * MIB);
+  const heap = { ...v8.getHeapStatistics(), heap_size_limit: 2_048 * MIB };
+  t.mock.method(v8, "getHeapStatistics", () => heap);
   const files = new Map<unknown, string>();
   t.mock.method(fs, "readFileSync", (path: unknown) => files.get(path) ?? assert.fail("ENOENT"));
   // A container sees its own group at the root of the mount.
@@ -50,6 +53,10 @@ test("the soft limit of cgroup v1 is no limit, although Node.js reports it", (t)
     const plan = planMemory(MEMBER, {});
     assert.deepEqual([plan.sumMb, plan.warning], [sumMb, undefined]);
   }
+  heap.heap_size_limit = 259 * MIB;
+  const short = planMemory(MEMBER, {});
+  assert.equal(short.sumMb, 542, "the parts must fit into the heap that Node.js has chosen");
+  assert.match(`${short.warning}`, /heap to 271 MB.*--max-old-space-size=1024$/);
 });
 
 test("an option overrides its part, even with its default value", () => {

@@ -1,7 +1,13 @@
 import fs from "node:fs";
 import { totalmem } from "node:os";
+import v8 from "node:v8";
 import { CaucusError } from "@caucus/base";
-import { MEMORY_MB_MIN, type MemorySizes, memorySizes } from "@caucus/base/internal";
+import {
+  FULL_MEMORY_MB,
+  MEMORY_MB_MIN,
+  type MemorySizes,
+  memorySizes,
+} from "@caucus/base/internal";
 import type { Sources } from "../framework/config/layers.ts";
 import type { NodeFlags } from "./node-schema.ts";
 
@@ -25,24 +31,31 @@ export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
       `--memory-mb must be at least ${leastMb} for ${node}, not ${memoryMb}`,
     );
   }
-  const limitMb = containerLimitMb();
-  const sumMb = memoryMb ?? (limitMb && Math.max(limitMb, leastMb));
+  const reported = process.constrainedMemory();
+  const hard = withoutSoftLimit(reported);
+  const limitMb = asLimitMb(hard);
+  const wantedMb = Math.min(memoryMb ?? limitMb ?? Infinity, FULL_MEMORY_MB);
+  // Node.js gives its heap half of what it takes for the limit, and only a flag at its start changes that.
+  const heapMb = Math.floor(v8.getHeapStatistics().heap_size_limit / 1_000_000);
+  const isHeapShort = hard !== reported && 2 * heapMb < wantedMb;
+  const usableMb = isHeapShort ? 2 * heapMb : limitMb;
+  const sumMb = memoryMb ?? (usableMb && Math.max(usableMb, leastMb));
   const sizes = { ...memorySizes(sumMb) };
   const isGiven = (field: keyof MemoryFlags): boolean =>
     (sources[field]?.kind ?? "default") !== "default";
   if (isGiven("bodyLimitBytes")) sizes.requests = 4 * flags.bodyLimitBytes;
   if (isGiven("uncommittedBytesMax")) sizes.uncommitted = flags.uncommittedBytesMax;
   const wanted = memoryMb === undefined ? `${node} needs` : "--memory-mb is";
+  const ofHeap = `Node.js has limited its heap to ${heapMb} MB, after the soft limit of the cgroup; for this node to use its memory, set NODE_OPTIONS=--max-old-space-size=${Math.ceil(wantedMb / 2)}`;
   const warning =
     (sumMb ?? 0) > (limitMb ?? Infinity)
       ? `this process is limited to ${limitMb} MB of memory, but ${wanted} ${sumMb}; the system may kill it under load, so raise the limit`
       : undefined;
-  return { sumMb, sizes, warning };
+  return { sumMb, sizes, warning: warning ?? (isHeapShort ? ofHeap : undefined) };
 }
 
 /** For no limit, Node.js reports undefined, 0, about 2 ** 63 or 2 ** 64, depending on its version and the cgroup's. */
-function containerLimitMb(): number | undefined {
-  const bytes = withoutSoftLimit(process.constrainedMemory());
+function asLimitMb(bytes: number): number | undefined {
   // Some sandboxes report their limit as the size of the machine, so an equal one counts.
   return bytes >= 1_000_000 && bytes <= totalmem() ? Math.floor(bytes / 1_000_000) : undefined;
 }
