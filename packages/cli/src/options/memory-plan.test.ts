@@ -39,7 +39,9 @@ test("the soft limit of cgroup v1 is no limit, although Node.js reports it", (t)
   const heap = { ...v8.getHeapStatistics(), heap_size_limit: 2_048 * MIB };
   t.mock.method(v8, "getHeapStatistics", () => heap);
   const files = new Map<unknown, string>();
-  t.mock.method(fs, "readFileSync", (path: unknown) => files.get(path) ?? assert.fail("ENOENT"));
+  t.mock.method(fs, "readFileSync", (path: unknown) =>
+    Buffer.from(files.get(path) ?? assert.fail("ENOENT")),
+  );
   // A container sees its own group at the root of the mount.
   for (const [group, hard, sumMb] of [
     ["/docker/a", 600 * MIB, 629],

@@ -1,7 +1,7 @@
 import fs from "node:fs";
 import { totalmem } from "node:os";
 import v8 from "node:v8";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, decodeText } from "@caucus/base";
 import {
   FULL_MEMORY_MB,
   MEMORY_MB_MIN,
@@ -78,7 +78,7 @@ function withoutSoftLimit(reported: number): number {
 /** Empty if the system has no such file. */
 function textAt(path: string): string {
   try {
-    return fs.readFileSync(path, "utf8");
+    return decodeText(fs.readFileSync(path));
   } catch {
     return "";
   }
