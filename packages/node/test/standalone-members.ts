@@ -4,10 +4,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { type Logger, silentLogger } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
 import type { RaftDriver, RaftDriverOptions } from "@caucus/raft";
 import type { StateRules } from "@caucus/raft/memory";
-import { type RunningRaft, startRaft } from "../src/standalone/start-raft.ts";
+import { type RaftCallOptions, type RunningRaft, startRaft } from "../src/standalone/start-raft.ts";
 
 export type Counter = RunningRaft<number, number>;
 
@@ -71,3 +72,34 @@ export async function count(
   }
   return leader;
 }
+
+export const PATIENT: RaftCallOptions = { timeoutMs: 60_000 };
+export const ALONE: object = { join: [] };
+/** The wait ends when the others have dialled, however busy the machine is. */
+export const LISTENING: object = { join: [], listenFirstMs: 60_000 };
+
+/** Member 1 founds a cluster, which grows to three voters and counts to 2. Then it loses its disk. */
+export async function afterLoss(
+  t: TestContext,
+  secret?: string,
+  logger: Logger = silentLogger,
+): Promise<[Starter, Counter, Counter]> {
+  const start = await starter(t, secret);
+  const founder = await start(1, ALONE);
+  const [second, third] = [await start(2, { logger }), await start(3)];
+  for (const id of [2, 3]) await founder.promote(id, PATIENT);
+  for (const member of [second, third]) await member.propose(ONE, PATIENT);
+  await founder.stop();
+  rmSync(start.dataDirOf(1), { recursive: true });
+  await eventually("another leads", () =>
+    [second, third].some(({ driver }) => driver.view().role === "leader"),
+  );
+  return [start, second, third];
+}
+
+export function loggerOf(warnings: string[]): Logger {
+  return { ...silentLogger, warn: (message) => void warnings.push(message) };
+}
+
+export const idsIn = ({ driver }: Counter): number[] =>
+  driver.status().configuration.members.map(({ label }) => label);

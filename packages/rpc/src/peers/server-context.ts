@@ -1,7 +1,7 @@
 import type { Logger } from "@caucus/base";
-import type { PeerHandler } from "@caucus/raft";
+import type { Member, MemberKey, PeerHandler } from "@caucus/raft";
 import type { CallGuard } from "../calls/call-guard.ts";
-import type { Identity, NodeCallHandler, NodeCalls } from "../calls/node-calls.ts";
+import type { Identity, NodeCalls } from "../calls/node-calls.ts";
 import type { RpcConnections } from "../limits/rpc-connections.ts";
 import type { PeerRegistry } from "../receipts/peer-registry.ts";
 import type { RpcConfig } from "../rpc-config.ts";
@@ -16,7 +16,8 @@ export interface ServerContext {
   readonly connections: Pick<RpcConnections, "addressOf" | "welcome">;
   /** The current identity of this node. */
   identify(): Identity;
-  readonly mistakenFor: NonNullable<NodeCallHandler["mistakenFor"]>;
+  /** A member of another cluster has dialled this address, and was refused. */
+  mistakenFor(expectedKey: MemberKey, caller: Member): void;
   /** Undefined unless the node runs Raft. */
   peerHandler(): ServedPeer | undefined;
 }
