@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { createSeededRng, nextInteger } from "@caucus/base";
+import { createSeededRng, latin1, nextInteger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { HistoryHash, readAppliedPosition } from "@caucus/kv";
 import { type OpenedStorage, openStorage } from "@caucus/storage";
@@ -23,6 +23,7 @@ import { testContext } from "./test-context.ts";
 const KEYS = 600;
 const keyOf = (at: number) => new TextEncoder().encode(`k/${1_000 + at}`);
 const check = () => {};
+const EVERYTHING = { from: new Uint8Array(0), to: undefined };
 
 async function sceneOf(t: TestContext, storage: OpenedStorage, seed: number) {
   const rng = createSeededRng(seed);
@@ -85,9 +86,10 @@ async function compareReads(scene: Scene): Promise<void> {
 }
 
 /** Replaces the state by a copy of itself, as a snapshot of the leader does. */
-async function install({ state, storage }: Scene): Promise<void> {
+async function install({ state, storage }: Scene, meanwhile?: () => Promise<void>): Promise<void> {
   const builder = new ClusterBuilder(storage);
-  await builder.put(state.scan({ from: new Uint8Array(0), to: undefined, limit: 1e6 }));
+  await builder.put(state.scan({ ...EVERYTHING, limit: 1e6 }));
+  await meanwhile?.();
   await builder.install(readAppliedPosition(state));
 }
 
@@ -141,6 +143,26 @@ for (const engine of ["rocksdb", "lmdb"] as const) {
         await Promise.all([compareReads(scene), disturb()]);
       }
       assert.ok((await scene.moved()) > 30);
+    }));
+
+  test(`S42: on ${engine}, a count of a state that is half dropped leaves nothing for later counts`, (t) =>
+    withScenes(t, [4], async (scene) => {
+      const { data, readers, state, storage } = scene;
+      scene.put(KEYS);
+      const { revision } = data;
+      const count = async () => {
+        await eventually("the database has all", () => storage.readers?.catchUp() ?? false);
+        const query = { range: EVERYTHING, revision, history: 1 };
+        return (await readers.onThread([COUNT_KEYS], query, { state, revision, check }))?.result;
+      };
+      // A reader that is late for an installation sees this: keys are gone, and the counters are not.
+      await install(scene, async () => {
+        const all = state.scan({ ...EVERYTHING, limit: 1e6 });
+        const rows = all.filter(({ key }) => /^k\/\d+$/.test(latin1(key.subarray(1))));
+        state.write(rows.slice(0, 50).map(({ key }) => ({ key, value: undefined })));
+        assert.equal(await count(), KEYS - 50);
+      });
+      assert.equal(await count(), KEYS);
     }));
 
   test(`N222: on ${engine}, a long replay tells the same with a reader thread, also around a large revision`, (t) =>

@@ -51,15 +51,18 @@ for (const engine of ["rocksdb", "lmdb"] as const) {
       );
     }));
 
-  test(`S41: on ${engine}, a reader follows an installed state, and ends within a step when the storage closes`, () =>
+  test(`S41, S42: on ${engine}, a job is stale once a state is installed, and a reader ends within a step when the storage closes`, () =>
     withStorage(engine, async (storage) => {
-      const job = await open(storage, "COUNTS");
-      await job.step();
+      const earlier = await open(storage, "COUNTS");
+      assert.equal((await earlier.step()).isStale, false);
       const install = storage.stateStore.beginInstall();
       await settled((done) => install.put(records(3, 1, 1), done));
       await settled((done) => install.seal(done));
       await stateStoreAccess(storage).flip(install);
-      assert.equal(Object((await job.step()).reply).value[1], 3);
+      assert.equal((await earlier.step()).isStale, true);
+      const job = await open(storage, "COUNTS");
+      const { isStale, reply } = await job.step();
+      assert.deepEqual([isStale, Object(reply).value[1]], [false, 3]);
       await Promise.all([assert.rejects(job.step(), /is closing/), storage.close()]);
       assert.equal(await storage.readers?.start(), false);
     }));

@@ -6,11 +6,11 @@ import type { ReadTask } from "../runtime/readers.ts";
 interface CountQuery {
   readonly range: KeyRange;
   readonly revision: number;
-  /** Differs for each member that this node has been: one of another cluster has another history. */
+  /** What was remembered under another number is forgotten, such as the history of another cluster. */
   readonly history: number;
 }
 
-/** Each thread remembers what it has counted itself. */
+/** Each thread remembers what it has counted itself. S42: a reader has a new state for each generation. */
 const remembered = new WeakMap<StateReader, { history: number; counts: KeyCounts }>();
 
 export const COUNT_KEYS: ReadTask<CountQuery, number> = {

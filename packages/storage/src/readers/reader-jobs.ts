@@ -19,8 +19,8 @@ export type StepReply =
 
 export interface ReaderJob {
   /**
-   * Await each step before the next. `isStale`: the state was replaced meanwhile, so what the step has read
-   * of it may be incomplete. Rejects with CaucusError `unavailable` if the thread has ended.
+   * Await each step before the next. `isStale`: the state was replaced since the job began, so what the job
+   * has read of it may be incomplete. Rejects with CaucusError `unavailable` if the thread has ended.
    */
   step(): Promise<{ readonly reply: StepReply; readonly isStale: boolean }>;
   close(): void;

@@ -69,20 +69,22 @@ export class ReaderPool implements ReaderThreads {
     const job = ++this.#lastJob;
     let start: JobStart | undefined = given;
     let [isOpen, isFinished] = [true, false];
+    /** S42: that of the first step. Later steps may use what other jobs have remembered of it. */
+    let firstGeneration: number | undefined;
     reader.openJobs++;
     return {
       async step() {
-        let generation = 0;
         const reply = await reader.step(() => {
           if (!isOpen || isFinished) throw new CaucusError("unavailable", "the read was given up");
           check();
-          generation = generations.inForce;
+          const generation = generations.inForce;
+          firstGeneration ??= generation;
           return { kind: "step", job, start, generation, written: writes.written };
         });
         start = undefined;
         isFinished = reply.kind !== "yielded";
         // The old generation is dropped only after this number has changed.
-        return { reply, isStale: generation !== generations.inForce };
+        return { reply, isStale: firstGeneration !== generations.inForce };
       },
       close() {
         if (!isOpen) return;

@@ -4,6 +4,7 @@ import { getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { assert, CaucusError } from "@caucus/base";
 import { setMemory } from "@caucus/base/internal";
+import type { StateReader } from "@caucus/kv";
 import { loadEngine } from "../database/engines.ts";
 import type { JobStart, Loadable, StepReply } from "./reader-jobs.ts";
 import type { ReaderRequest, ReaderStart } from "./reader-protocol.ts";
@@ -35,9 +36,9 @@ async function load({ module, name }: Loadable): Promise<Loaded> {
   return found.run;
 }
 
-async function begin({ functions, input }: JobStart): Promise<Job> {
+async function begin({ functions, input }: JobStart, reader: StateReader): Promise<Job> {
   const [run, ...others] = await Promise.all(functions.map(load));
-  return (run as Loaded)(state, input, ...others);
+  return (run as Loaded)(reader, input, ...others);
 }
 
 function takeStep(job: Job): StepReply {
@@ -62,8 +63,9 @@ function buffersOf(value: unknown): ArrayBuffer[] {
 async function serve(request: ReaderRequest): Promise<void> {
   if (request.kind === "step") {
     const { generation, job, start, written } = request;
-    if (start !== undefined) jobs.set(job, await begin(start));
-    const reply = state.step(generation, written, () => takeStep(jobs.get(job) as Job));
+    const reader = state.enter(generation);
+    if (start !== undefined) jobs.set(job, await begin(start, reader));
+    const reply = state.step(written, () => takeStep(jobs.get(job) as Job));
     if (reply.kind !== "yielded") jobs.delete(job);
     port?.postMessage(reply, [...new Set(buffersOf(reply))]);
   } else if (request.kind === "end") {

@@ -1,6 +1,6 @@
 /** S40: the state as a reader thread sees it. Each step of a job reads one snapshot of the engine. */
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
-import type { StateRange, StateReader, StateRecord, StateSnapshot } from "@caucus/kv";
+import type { StateRange, StateReader, StateRecord, StateStore } from "@caucus/kv";
 import { isLargeValueKey, type Tally } from "@caucus/kv/internal";
 import { DatabaseSnapshot } from "../database/database-snapshot.ts";
 import type { DatabaseReads } from "../database/engine.ts";
@@ -13,13 +13,17 @@ import { SnapshotCursor } from "./snapshot-cursor.ts";
 /** A reader is often preempted, so its scans count as slow only after this many times the main thread's limit. */
 const SLOW_SCAN_FACTOR = 8;
 
-export class StepState implements StateReader {
+/** `snapshot` makes one that outlasts the step, and only if the engine `keepsSnapshots`. */
+type JobState = StateReader & Pick<StateStore, "snapshot">;
+
+export class StepState {
   readonly #database: DatabaseReads;
   readonly #stored: StoredScans;
   readonly #notices: MessagePort;
   /** The writes that a snapshot may have or lack. */
   #pending: WriteNotice[] = [];
   #scans: StateScans = this.#newScans();
+  #jobState: JobState = this.#newJobState();
   #generation = 0;
   #written = 0;
   #opened: SnapshotCursor | undefined;
@@ -33,10 +37,21 @@ export class StepState implements StateReader {
     });
   }
 
+  /**
+   * S42: turns to a generation, and returns what its jobs read. A late step can find its generation half
+   * dropped. So each generation has its own object, and what tasks remember by that object ends with it.
+   */
+  enter(generation: number): JobState {
+    if (generation !== this.#generation) {
+      this.#generation = generation;
+      this.#scans = this.#newScans();
+      this.#jobState = this.#newJobState();
+    }
+    return this.#jobState;
+  }
+
   /** Nothing may be read outside of `read`. The database has the writes up to the number `written`. */
-  step<Result>(generation: number, written: number, read: () => Result): Result {
-    if (generation !== this.#generation) this.#scans = this.#newScans();
-    this.#generation = generation;
+  step<Result>(written: number, read: () => Result): Result {
     this.#written = written;
     try {
       return read();
@@ -47,12 +62,18 @@ export class StepState implements StateReader {
     }
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
-    return this.getMany([key])[0];
+  #newJobState(): JobState {
+    return {
+      get: (key) => this.#getMany([key])[0],
+      getMany: (keys) => this.#getMany(keys),
+      scan: (range) => this.#scan(range),
+      tally: (range) => this.#tally(range),
+      snapshot: () => new DatabaseSnapshot(this.#database, this.#generation, () => undefined),
+    };
   }
 
   /** A large value never changes, so it needs no snapshot unless a compaction has just removed it. */
-  getMany(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+  #getMany(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
     if (keys.every(isLargeValueKey)) {
       // Their blocks would push the records, which every request needs, out of the cache.
       return this.#getLatest(keys, false).map(
@@ -65,19 +86,14 @@ export class StepState implements StateReader {
     return latest ?? keys.map((key) => cursor.get(key));
   }
 
-  scan(range: StateRange): readonly StateRecord[] {
+  #scan(range: StateRange): readonly StateRecord[] {
     this.#cursor();
     return this.#scans.scan(range);
   }
 
-  tally(range: StateRange): Tally | undefined {
+  #tally(range: StateRange): Tally | undefined {
     this.#cursor();
     return this.#scans.tally(range);
-  }
-
-  /** One that outlasts the step. Only if the engine `keepsSnapshots`. */
-  snapshot(): StateSnapshot {
-    return new DatabaseSnapshot(this.#database, this.#generation, () => undefined);
   }
 
   /** The first read of a step takes its snapshot. The steps of a backup, which has its own, need none. */
@@ -131,7 +147,7 @@ export class StepState implements StateReader {
   #newScans(): StateScans {
     return new StateScans(
       {
-        getMany: (keys) => this.getMany(keys),
+        getMany: (keys) => this.#getMany(keys),
         scan: (range) => this.#cursor().scan(range),
         tally: (range) => this.#ifUnchanged(() => this.#stored.tally(this.#generation, range)),
         emptyUntil: () => this.#cursor().emptyUntil,
