@@ -180,3 +180,18 @@ test("K126: a count after a write reads only its edges, even with more segments 
   assert.equal(count({ from: keyOf(7), to: keyOf(16_501) }), 16_493);
   assert.ok(scan.mock.callCount() < 10, `${scan.mock.callCount()} scans`);
 });
+
+test("K126: a count that fails within the events leaves no half of them in later counts", (t) => {
+  const store = openMemoryStorage({ label: 1 }).stateStore;
+  const keyOf = (number: number) => new Uint8Array(Buffer.from(`${1_000 + number}`));
+  raise(store);
+  putAll(store, [keyOf(0)]);
+  const counts = new KeyCounts(store);
+  const count = () => finishSteps(counts.count(EVERYTHING, kv.currentRevision(store)));
+  assert.equal(count(), 1);
+  for (let number = 1; number <= 200; number++) putAll(store, [keyOf(number)]);
+  const scan = t.mock.method(store, "scan");
+  scan.mock.mockImplementationOnce(() => assert.fail("the disk fails once"), 1);
+  assert.throws(count, /the disk fails once/);
+  assert.equal(count(), 201);
+});

@@ -103,9 +103,11 @@ export class KeyCounts {
       this.#followed = { revision: now + 1, part: 0 };
       return true;
     }
-    this.#followed = this.#readGrowth(this.#followed, now, (key, by) =>
-      this.#segments.change(key, by),
-    );
+    // If a read throws, the segments have only some of these events, and must not be used again.
+    const segments = this.#segments;
+    this.#segments = new KeySegments();
+    this.#followed = this.#readGrowth(this.#followed, now, (key, by) => segments.change(key, by));
+    this.#segments = segments;
     return this.#followed.revision > now;
   }
 
