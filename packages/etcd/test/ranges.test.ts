@@ -50,6 +50,39 @@ describe("a range that takes many reads", () => {
     await must(grpc, "DeleteRange", { key: "k/new" });
   });
 
+  it("E41: goes on while the scan finds keys, and a count that denies them is made anew", async (t) => {
+    const { service } = member.node;
+    const list = service.list.bind(service);
+    let missing = 1_000;
+    t.mock.method(service, "list", async (...asked: Parameters<typeof list>) => {
+      if (asked[2]?.count?.isAnew === true) missing = 0;
+      const page = await list(...asked);
+      return page.count === undefined ? page : { ...page, count: page.count - missing };
+    });
+    const revision = await putAll(member, ["other"]);
+    const counts: unknown[] = [];
+    for (let key: string | undefined = "k/"; key !== undefined; ) {
+      const page = await must(grpc, "Range", { ...under("k/"), key, revision, limit: 500 });
+      counts.push(page.count);
+      key = page.more === true ? `${keysOf(page).at(-1)}\0` : undefined;
+    }
+    assert.deepEqual(counts, [2_000, 1_500, 1_000, 1_500, 1_000, 500]);
+  });
+
+  it("E41: has more only if a key of its revision follows the thousands that came later", async () => {
+    const alone = await putAll(member, ["p/a"]);
+    const followed = await putAll(member, ["p/z"]);
+    await fill(member, "p/m", 4_500);
+    const ends = [alone, followed].map(async (revision) => {
+      const { count, more } = await must(grpc, "Range", { ...under("p/"), revision, limit: 1 });
+      return [count, more];
+    });
+    assert.deepEqual(await Promise.all(ends), [
+      [1, undefined],
+      [2, true],
+    ]);
+  });
+
   it("E2: of many pages shows one revision, even if a compaction overtakes it", async (t) => {
     const { service } = member.node;
     const list = service.list.bind(service);

@@ -99,6 +99,16 @@ test("H42: a list of the past ends where its keys end, and names the latest revi
   assert.equal(reply.headers["caucus-revision"], "3");
 });
 
+test("H42: a page has more only if a key of its revision follows the thousands that came later", async () => {
+  const api = await createApi();
+  for (const name of ["a", "z", ...Array.from({ length: KEYS }, (_, place) => key(place))])
+    api.service.putBytes(Buffer.from(name), Buffer.from("1"));
+  for (const limit of [1, 1_000]) {
+    const ends = [2, 3].map(async (at) => (await list(api, `revision=${at}&limit=${limit}`)).more);
+    assert.deepEqual(await Promise.all(ends), [false, true], `limit ${limit}`);
+  }
+});
+
 test("H43: a stream has every key of its revision, one in each line", async () => {
   const api = await createFullApi();
   const { revision } = await list(api, "limit=1");

@@ -14,7 +14,8 @@ import {
   transactionSchema,
 } from "@caucus/api/dialects/raft-cluster";
 import { assert } from "@caucus/base";
-import { LIST_BYTES_MAX } from "@caucus/node";
+import { type KeyEntry, LIST_BYTES_MAX } from "@caucus/node";
+import { PagedList } from "@caucus/server/internal";
 import {
   invalid,
   keyBytes,
@@ -69,12 +70,14 @@ function registerReads(app: TypedApp, prefix: string): void {
     async ({ caller, query }) => {
       const { after, limit } = query;
       const limitMax = limit === undefined ? LIST_LIMIT_MAX : listLimit(limit);
-      const { entries, next } = await caller.keyValues.list(
-        rangeOf(query.prefix, after),
-        limitMax,
-        LOCAL,
-      );
-      const more = next !== undefined;
+      const list = new PagedList<readonly KeyEntry[]>({
+        keyValues: caller.keyValues,
+        range: rangeOf(query.prefix, after),
+        limit: limitMax,
+        options: LOCAL,
+      });
+      const entries = await list.onlyPage();
+      const more = list.next !== undefined;
       if (more && limit === undefined) throw tooMany(entries.length);
       const items = entries.map(({ key, record }) => ({
         key: Buffer.from(key).toString("utf8"),

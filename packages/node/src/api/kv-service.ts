@@ -100,7 +100,13 @@ export interface ListOptions extends ReadOptions {
    * Asks for {@link KeyListing.count} too. A count can take many turns, and fails with `unavailable`
    * once `isWanted` returns false. No view keeps its revision from being compacted.
    */
-  readonly count?: { readonly isWanted: () => boolean } | undefined;
+  readonly count?:
+    | {
+        readonly isWanted: () => boolean;
+        /** @internal The node first forgets all that it remembers of earlier counts. */
+        readonly isAnew?: boolean;
+      }
+    | undefined;
   /** @internal A service that knows this option returns `encoded`, and no `entries`. */
   readonly encoding?: PageEncoding | undefined;
   /** @internal The page ends before it has more bytes than this, or than `LIST_BYTES_MAX`, but has one record. */
@@ -124,6 +130,8 @@ export interface KeyListing {
   readonly entries: readonly KeyEntry[];
   /** Where the next page begins; undefined if this is the last one. */
   readonly next: Uint8Array | undefined;
+  /** @internal Set if the key `next` did not exist at the revision, so that this may be the last page. */
+  readonly isNextDead?: true;
   /** @internal What the `encoding` has made of so many keys. */
   readonly encoded?: { readonly keys: number; readonly page: unknown } | undefined;
   /** The number of keys in the whole range, if that was asked for. */

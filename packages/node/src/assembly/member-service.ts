@@ -229,7 +229,7 @@ export class MemberService implements KvService {
     const { encoded, entries, next, revision } = listing;
     const rest = next && { from: next, to: range.to };
     const at = options.revision ?? revision;
-    const count = rest ? await this.#longReads.count(rest, at, options.count.isWanted) : 0;
+    const count = rest ? await this.#longReads.count(rest, at, options.count) : 0;
     return { ...listing, count: (encoded?.keys ?? entries.length) + count };
   }
 

@@ -127,15 +127,16 @@ function listingOf(
   const { found, next } = page;
   const entries = entriesOf(state, page, query.keysOnly);
   const revision = currentRevision(state);
-  if (encode === undefined) return { entries, next, revision };
+  const end = page.isNextDead === true ? ({ isNextDead: true } as const) : undefined;
+  if (encode === undefined) return Object.assign({ entries, next, revision }, end);
   const valueBytes = found.map(({ stored }) => stored.valueBytes);
   const encoded = {
     keys: found.length,
     page: encode(entries, query.argument as never, valueBytes),
   };
-  return { entries: [], next, revision, encoded };
+  return Object.assign({ entries: [], next, revision, encoded }, end);
 }
 
-function unpacked({ encoded, next, revision }: KeyListing): KeyListing {
-  return { entries: unpackEntries(encoded?.page as Uint8Array), next, revision };
+function unpacked({ encoded, ...listing }: KeyListing): KeyListing {
+  return Object.assign(listing, { entries: unpackEntries(encoded?.page as Uint8Array) });
 }

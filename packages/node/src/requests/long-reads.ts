@@ -11,6 +11,7 @@ import {
   type StateReader,
   type StateSnapshot,
 } from "@caucus/kv";
+import type { ListOptions } from "../api/kv-service.ts";
 import { COUNT_KEYS } from "../readers/count-keys.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { OneAtATime } from "../runtime/one-at-a-time.ts";
@@ -19,6 +20,7 @@ import { OneAtATime } from "../runtime/one-at-a-time.ts";
 const TURN_WORK_BYTES: number = 1024 * 1024;
 
 type Transaction = (reader: StateReader) => Steps<CommandResult>;
+type CountOptions = NonNullable<ListOptions["count"]>;
 
 export interface LongReadsParts
   extends Pick<NodeContext, "clock" | "deadlines" | "readers" | "slices" | "state"> {
@@ -50,10 +52,10 @@ export class LongReads {
   }
 
   /** @throws CaucusError `compacted` or `unavailable` */
-  count(range: KeyRange, revision: number, isWanted: () => boolean): Promise<number> {
+  count(range: KeyRange, revision: number, { isAnew, isWanted }: CountOptions): Promise<number> {
     const { readers, require, state } = this.#parts;
     const member = require();
-    if (member !== this.#member) this.#history++;
+    if (member !== this.#member || isAnew === true) this.#history++;
     this.#member = member;
     const check = (): void => {
       if (require() !== member || !isWanted())

@@ -24,7 +24,7 @@ export class PagedList<Page> {
   latest = 0;
   /** How many keys have been read. */
   keys = 0;
-  /** Where the range goes on; undefined at its end. */
+  /** Where the range goes on; undefined at its end. After the last page, it names a key that exists. */
   next: Uint8Array | undefined;
   /** The most keys of the next page. */
   pageKeys: number = LIST_LIMIT_MAX;
@@ -33,6 +33,7 @@ export class PagedList<Page> {
   readonly #limit: number;
   #options: ListOptions;
   #isBegun = false;
+  #isNextDead = false;
   /** A service that was written for an earlier release ignores `encoding`. */
   #canEncode = false;
 
@@ -90,11 +91,16 @@ export class PagedList<Page> {
     return this.#from([await this.page()]);
   }
 
-  /** Like `whole`, but a slot takes the first page that has keys, of the largest size. */
-  async firstFilled(): Promise<Page | undefined> {
-    if (this.#memory?.scope !== "slot") return this.whole();
+  /** Like `whole`, but a slot takes what `onlyPage` gives. */
+  firstFilled(): Promise<Page | undefined> {
+    return this.#memory?.scope === "slot" ? this.onlyPage() : this.whole();
+  }
+
+  /** For an answer of one page: the first one that has keys, of the largest size. */
+  async onlyPage(): Promise<Page> {
     for (;;) {
       const page = await this.page(LIST_BYTES_MAX);
+      await this.#skipDeadKeys();
       if (this.keys > 0 || this.isDone) return page;
     }
   }
@@ -116,9 +122,12 @@ export class PagedList<Page> {
     return heads;
   }
 
-  /** The number of keys from `next` to the end of the range, whatever the limit. No view helps it. */
-  async countRest(isWanted: () => boolean): Promise<number> {
-    const options = { keysOnly: true, count: { isWanted }, view: undefined };
+  /**
+   * The number of keys from `next` to the end of the range, whatever the limit. No view helps it.
+   * With `isAnew`, neither does what the node remembers of earlier counts.
+   */
+  async countRest(isWanted: () => boolean, isAnew = false): Promise<number> {
+    const options = { keysOnly: true, count: { isWanted, isAnew }, view: undefined };
     let count = 0;
     // A service that was written for an earlier release does not count, and is asked for all keys.
     for (let from = this.next; from !== undefined; ) {
@@ -142,13 +151,28 @@ export class PagedList<Page> {
     const { encoding } = this.#source;
     const limit = Math.min(keysMax, this.#limit - this.keys);
     const asked = Object.assign(options, { encoding });
-    const { encoded, entries, next } = await this.#list(this.next as Uint8Array, limit, asked);
-    this.next = next;
+    const { encoded, entries } = await this.#advance(limit, asked);
     this.keys += encoded?.keys ?? entries.length;
+    if (this.#isNextDead && this.isDone) await this.#skipDeadKeys();
     this.#canEncode = encoded !== undefined;
     if (encoded !== undefined || encoding === undefined) return (encoded?.page ?? entries) as Page;
     const valueBytes = entries.map(({ record }) => record.value.length);
     return encoding.format.run(entries, encoding.argument as never, valueBytes);
+  }
+
+  /** E41: a page can end at a key that did not exist at the revision, and no other key need follow. */
+  async #skipDeadKeys(): Promise<void> {
+    while (this.#isNextDead) {
+      const [live] = (await this.#advance(1, { keysOnly: true, pageSize: "small" })).entries;
+      if (live !== undefined) [this.next, this.#isNextDead] = [live.key, false];
+    }
+  }
+
+  async #advance(limit: number, ofPage: ListOptions): Promise<KeyListing> {
+    const listing = await this.#list(this.next as Uint8Array, limit, ofPage);
+    this.next = listing.next;
+    this.#isNextDead = listing.isNextDead === true;
+    return listing;
   }
 
   async #list(from: Uint8Array, limit: number, ofPage: ListOptions): Promise<KeyListing> {

@@ -190,8 +190,9 @@ export class RangeReader {
   }
 
   /**
-   * `more` and `count` of a list that has been read after `earlierKeys`. Each answer tells how many keys
-   * remain for the client's next page: counting anew would read all later events again.
+   * `more` and `count` of a list that has been read after `earlierKeys`. E41: only the scan decides on
+   * `more`. Each answer tells how many keys remain for the client's next page: counting anew would read
+   * all later events again.
    */
   async #end(
     { call, query }: Reading,
@@ -204,10 +205,15 @@ export class RangeReader {
     const { from, to } = rangeOf(query.keys);
     const nameOf = (first: Uint8Array): string =>
       `${list.revision} ${first.length} ${latin1(first)}${to ? `<${latin1(to)}` : ""}`;
-    const count =
-      this.#counts.get(nameOf(from)) ?? taken + (await list.countRest(() => call.exchange.isOpen));
+    const isWanted = (): boolean => call.exchange.isOpen;
+    let count = this.#counts.get(nameOf(from)) ?? taken + (await list.countRest(isWanted));
+    if (count <= taken) {
+      // The scan has found a further key, so nothing that is remembered of counts can be trusted.
+      this.#counts.clear();
+      count = taken + (await list.countRest(isWanted, true));
+    }
     if (lastKey) putNewest(this.#counts, nameOf(keyAfter(lastKey)), count - taken, COUNTS_MAX);
-    return endOf(count, count > taken);
+    return endOf(count, true);
   }
 }
 

@@ -60,6 +60,8 @@ export function listRecords(reader: StateReader, query: ListQuery): KeyPage {
 /** A page whose large values have not been read yet. */
 export interface FoundPage extends Pick<KeyPage, "next"> {
   readonly found: readonly StoredEntry[];
+  /** Whether the key `next` did not exist at the revision. */
+  readonly isNextDead?: boolean;
 }
 
 /** The page has its first record, however small `bytesMax` is. */
@@ -70,7 +72,6 @@ export function findPage(
 ): FoundPage {
   const { keysOnly = false, limit } = query;
   const found: StoredEntry[] = [];
-  let next: Uint8Array | undefined;
   let bytes = 0;
   let looks = 0;
   // The latest revision needs no look into the history.
@@ -81,13 +82,11 @@ export function findPage(
     if (stored !== undefined) bytes += key.length + (keysOnly ? 0 : stored.valueBytes);
     const isLarge = bytes > bytesMax && found.length > 0;
     const isFull = stored !== undefined && (found.length === limit || isLarge);
-    if (looks++ === LOOKS_MAX || isFull) {
-      next = key;
-      break;
-    }
+    if (looks++ === LOOKS_MAX || isFull)
+      return { found, next: key, isNextDead: stored === undefined };
     if (stored !== undefined) found.push({ key, stored });
   }
-  return { found, next };
+  return { found, next: undefined };
 }
 
 export function entriesOf(reader: StateReader, { found }: FoundPage, keysOnly = false): KeyEntry[] {
