@@ -2,3 +2,4 @@
 export { bundlesIn, bundleTrace } from "./bundles.ts";
 export { installed, needs } from "./programs.ts";
 export { SCALE, scaled } from "./scale.ts";
+export { TcpBalancer } from "./tcp-balancer.ts";

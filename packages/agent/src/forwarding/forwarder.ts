@@ -164,6 +164,7 @@ export class Forwarder {
     // A member that can't serve a watch answers it with 200 (H52), but may say when to come back.
     const hasFailed = status >= 500 && headers[CLIENT_FAULT_HEADER] === undefined;
     if (hasFailed || headers["retry-after"] !== undefined) this.#pool.avoid(from);
+    if (hasFailed) this.#pool.leave(from);
     if (hasFailed) delete headers[TRY_ANOTHER_HEADER];
     if (request.vary !== undefined)
       headers.vary = [request.vary, headers.vary ?? []].flat().join(", ");

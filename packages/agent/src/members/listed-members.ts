@@ -9,8 +9,14 @@ const UNUSED_MS = 20_000;
 /** A seed may lead to another cluster once the known one has not answered for this long. */
 const GONE_MS = 10_000;
 const MEMBERS_MAX = 64;
+const NEVER: number = Number.NEGATIVE_INFINITY;
+/** The errors of an address that is not silent. */
+const TURNED_AWAY = /^(ECONNREFUSED|ECONNRESET|EPIPE)$/;
 
-type Listed = Omit<MemberInSight, "isLive">;
+interface Listed extends Omit<MemberInSight, "isLive"> {
+  /** Set for a seed that is not listed, and for an address that several members advertise. */
+  readonly isBalancer: boolean;
+}
 
 /**
  * V22: the members of an agent that doesn't gossip. It knows only its seeds until a page of the feed lists
@@ -63,6 +69,23 @@ export class ListedMembers implements MemberSource {
     return true;
   }
 
+  /**
+   * V26: the addresses that calls should not wait for. A member's own address may be behind a firewall or a
+   * NAT, and a call would lose seconds at each. So once one of them has not connected, and until one does,
+   * the agent relies only on open relays, and on the seeds that have answered before.
+   */
+  doubted(known: MemberLinks["known"]): ReadonlySet<string> {
+    const [doubted, latest] = [new Set<string>(), { openedMs: NEVER, missedMs: NEVER }];
+    for (const address of this.#members.keys()) {
+      const { isHeard, missedMs = NEVER, openedMs = NEVER } = known.get(address)?.relay ?? {};
+      if (this.#seeds.includes(address) && openedMs > NEVER) continue;
+      latest.openedMs = Math.max(latest.openedMs, openedMs);
+      latest.missedMs = Math.max(latest.missedMs, missedMs);
+      if (isHeard !== true) doubted.add(address);
+    }
+    return latest.missedMs > latest.openedMs ? doubted : new Set();
+  }
+
   look(links: MemberLinks): Sighting {
     let heard = "";
     for (const [address, link] of links.known)
@@ -71,6 +94,8 @@ export class ListedMembers implements MemberSource {
       this.#tryFavourite(links);
     if (this.#sighting !== undefined && heard === this.#open) return this.#sighting;
     this.#open = heard;
+    for (const { address, isBalancer } of this.#members.values())
+      links.to(address).relay.isBalancer = isBalancer;
     const isLive = (address: string): boolean => heard.includes(` ${address} `);
     const addresses = [...this.#members.keys()];
     const members = [...this.#members].map(([address, each]) => ({
@@ -103,8 +128,14 @@ export class ListedMembers implements MemberSource {
     const members = new Map<string, Listed>();
     for (const [label, text = ""] of [...this.#seeds.map((seed) => ["", seed]), ...pairs]) {
       const address = parseAddress(text);
-      if (address)
-        members.set(formatAddress(address), { label: Number(label), address, isSeed: !label });
+      if (address === undefined) continue;
+      const isBalancer = !label || members.get(formatAddress(address))?.isSeed === false;
+      members.set(formatAddress(address), {
+        label: Number(label),
+        address,
+        isSeed: !label,
+        isBalancer,
+      });
     }
     return members;
   }
@@ -124,9 +155,10 @@ function tend({ forwarding, relay, request }: MemberLink): boolean {
   };
   if (relay.isSilent) cut();
   else {
-    // A member that refuses connections is stopping, and ends its answers itself.
+    // A member that refuses connections is stopping, and ends its answers itself. A load balancer
+    // accepts such a connection, and then closes it.
     void Promise.resolve(relay.get(request)).then((found) => {
-      if (found instanceof Error && Object(found).code !== "ECONNREFUSED") cut();
+      if (found instanceof Error && !TURNED_AWAY.test(Object(found).code)) cut();
     });
   }
   return false;

@@ -113,10 +113,13 @@ export class MemberCalls {
     const members = this.#pool.members({
       orLost: isAnswering || kind === "feed" || kind === "renew",
     });
-    // These two ask only the first. When all have failed, each must still get its turn.
+    // These two ask only the first. When all have failed, each must still get its turn. The pool
+    // tries the doubted ones itself.
     const isSearching =
       (kind === "feed" || kind === "renew") && this.#pool.listed && members[0]?.hasFailed;
-    return isSearching ? members.slice(Math.floor(Math.random() * members.length)) : members;
+    if (!isSearching) return members;
+    const trusted = members.filter(({ isDoubted }) => !isDoubted).length;
+    return members.slice(Math.floor(Math.random() * trusted));
   }
 
   async #attempt(member: PooledMember, question: Question): Promise<Attempt<Answer>> {
@@ -189,7 +192,9 @@ export class MemberCalls {
     if (judged.kind === "answered") {
       this.#failingSinceMs = undefined;
       // Only renewals show that a member still has a leader, so the feed goes where they go.
-      if (this.#feeding?.member.relay !== member.relay) this.#feeding?.cancel(MOVED);
+      const feeding = this.#feeding;
+      if (feeding?.member.relay !== member.relay || feeding.connection?.isDraining)
+        feeding?.cancel(MOVED);
       return;
     }
     this.#failingSinceMs ??= nowMs;

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { parse as parseQuery } from "node:querystring";
 import type { Readable } from "node:stream";
+import type { GrpcConnection } from "@caucus/grpc/internal";
 import { forwardedHeaders, relayedHeaders } from "./forwarded-headers.ts";
 import type { PooledMember } from "./member-pool.ts";
 import { relayCall } from "./relay-call.ts";
@@ -30,6 +31,8 @@ export class MemberExchange {
   readonly member: PooledMember;
   /** False as long as the member can know nothing of the request. */
   mayHaveArrived = false;
+  /** The connection of the relay, once the request has one. */
+  connection: GrpcConnection | undefined;
   readonly #request: MemberRequest;
   #abandon: ((error: Error) => void) | undefined;
   #error: Error | undefined;
@@ -76,6 +79,7 @@ export class MemberExchange {
     const relay = await this.member.relay.get(this.member.request);
     if (this.#error !== undefined || relay instanceof Error) throw this.#error ?? relay;
     if (relay === "declined") return undefined;
+    this.connection = relay;
     const [path, search = ""] = url.split("?");
     const route = `${body === undefined ? "GET" : "POST"} ${path}`;
     const headers = Object.assign(relayedHeaders({}, cluster, []), given);

@@ -15,6 +15,11 @@ const LOOK_MS = 1_000;
 const AVOIDED_MS = 10_000;
 /** How many members are tried for one request. */
 const TRIES_MAX = 3;
+/**
+ * An agent asks a load balancer for another member at most so often. Once its renewals have failed for
+ * `outageMs`, probably no member has a leader, and the connections of a fleet would only burden them.
+ */
+const RECONNECT = { pauseMs: 3_000, outageMs: 20_000, outagePauseMs: 10_000 } as const;
 /** A connection that is idle for this long is closed. The member would keep it for longer. */
 const IDLE_MS = 30_000;
 /** The timeout for each address of a host name. Node's 250 ms give up on one that is far away. */
@@ -33,6 +38,8 @@ export interface PooledMember extends Pick<MemberLink, "forwarding" | "relay" | 
   readonly name: string;
   /** Whether it is avoided, because a call has failed there lately. */
   readonly hasFailed: boolean;
+  /** V26: whether its address may be out of this agent's reach. Such members come last. */
+  readonly isDoubted: boolean;
 }
 
 /** What has come of asking one member. */
@@ -48,10 +55,13 @@ export type Attempt<Value> =
       readonly outcome?: Outcome;
     };
 
+type Failure = Extract<Attempt<never>, { readonly kind: "failed" }>;
+
 interface Link extends MemberLink {
   readonly connections: Agent;
   busyUntilMs: number;
   failedUntilMs: number;
+  reconnectedMs: number;
   isLost?: boolean;
 }
 
@@ -109,6 +119,7 @@ export class MemberPool {
 
   #rank({ cluster, members }: ClusterInSight): readonly PooledMember[] {
     const nowMs = performance.now();
+    const doubted = this.listed?.doubted(this.#links);
     return members
       .map(({ address, isLive, isSeed = false, label }) => {
         const { busyUntilMs, failedUntilMs, forwarding, rank, relay, request } =
@@ -117,9 +128,21 @@ export class MemberPool {
         const penalty = hasFailed ? 4 : busyUntilMs > nowMs ? 2 : 0;
         const place = (rank + Number(isSeed)) / 2 + (isLive ? 0 : 1) + penalty;
         const name = `${isSeed ? "the seed" : `node ${label} at`} ${formatAddress(address)}`;
-        return { address, cluster, forwarding, hasFailed, label, name, relay, request, place };
+        const isDoubted = doubted?.has(formatAddress(address)) === true;
+        return {
+          address,
+          cluster,
+          forwarding,
+          hasFailed,
+          isDoubted,
+          label,
+          name,
+          relay,
+          request,
+          place,
+        };
       })
-      .sort((a, b) => a.place - b.place);
+      .sort((a, b) => byDoubt(a, b) || a.place - b.place);
   }
 
   /**
@@ -131,25 +154,46 @@ export class MemberPool {
     outcome: Outcome,
     attempt: (member: PooledMember, isLast: boolean) => Promise<Attempt<Value>>,
   ): Promise<Value> {
-    const failures: string[] = [];
-    let last: Extract<Attempt<Value>, { readonly kind: "failed" }> | undefined;
-    const chosen = members.slice(0, TRIES_MAX);
-    for (const member of chosen) {
-      const tried = await attempt(member, member === chosen.at(-1));
+    const failures = new Set<string>();
+    let last: Failure | undefined;
+    const chosen = this.listed ? triesOf(members) : members.slice(0, TRIES_MAX);
+    for (const [at, member] of chosen.entries()) {
+      const tried = await attempt(member, at === chosen.length - 1);
       if (tried.kind === "answered") return tried.value;
       last = tried;
-      failures.push(`${member.name}: ${tried.why}`);
+      failures.add(`${member.name}: ${tried.why}`);
       if (this.#isClosed) break;
-      const link = this.#linkTo(member.address);
-      const nowMs = performance.now();
-      const level = this.listed && this.cluster === undefined ? "warn" : "info";
-      if (link.failedUntilMs <= nowMs) this.#logger[level](`no answer from ${failures.at(-1)}`);
-      link.failedUntilMs = nowMs + AVOIDED_MS;
-      this.#ranked = undefined;
-      this.onFailure?.(member);
+      this.#noteFailure(member, tried);
       if (tried.isFinal) break;
     }
-    throw last?.error ?? this.noMember(failures, last?.outcome ?? outcome);
+    throw last?.error ?? this.noMember([...failures], last?.outcome ?? outcome);
+  }
+
+  #noteFailure(member: PooledMember, { error, why }: Failure): void {
+    const link = this.#linkTo(member.address);
+    const nowMs = performance.now();
+    const level = this.listed && this.cluster === undefined ? "warn" : "info";
+    if (link.failedUntilMs <= nowMs) this.#logger[level](`no answer from ${member.name}: ${why}`);
+    link.failedUntilMs = nowMs + AVOIDED_MS;
+    // A NAT that has dropped one connection in silence has probably dropped the idle ones too.
+    if (error === undefined) closeIdle(link);
+    this.leave(member);
+    this.#ranked = undefined;
+    // No call waits for this. Once the relay is open, its member is no longer doubted.
+    const next = this.members({ orLost: true }).find((each) => each.isDoubted || !each.hasFailed);
+    if (next?.isDoubted) void next.relay.get(next.request);
+    this.onFailure?.(member);
+  }
+
+  /** V26: a load balancer is not one member. Only a new connection leads away from one that fails. */
+  leave({ address }: PooledMember): void {
+    const [link, nowMs] = [this.#linkTo(address), performance.now()];
+    const { outageMs, outagePauseMs, pauseMs } = RECONNECT;
+    const isOutage = nowMs - link.renewedMs >= outageMs;
+    const isDue = nowMs - link.reconnectedMs >= (isOutage ? outagePauseMs : pauseMs);
+    if (!link.relay.isBalancer || !isDue || !link.relay.leave()) return;
+    link.reconnectedMs = nowMs;
+    closeIdle(link);
   }
 
   /** Takes the cluster and the members that a page of the feed has named. */
@@ -235,7 +279,7 @@ export class MemberPool {
       link.isLost = lost.has(address);
       if (present.has(address) || (isLost && link.isLost)) continue;
       for (const { socket } of forwarding) socket?.destroy();
-      for (const idle of Object.values(connections.freeSockets).flat()) idle?.destroy();
+      closeIdle(link);
       if (link.isLost) continue;
       connections.destroy();
       this.#links.delete(address);
@@ -265,10 +309,32 @@ export class MemberPool {
       rank: Math.random(),
       busyUntilMs: 0,
       failedUntilMs: 0,
+      reconnectedMs: Number.NEGATIVE_INFINITY,
     };
     this.#links.set(text, link);
     return link;
   }
+}
+
+/** Puts doubted members last, and among those the one that has failed to connect last. */
+function byDoubt(a: PooledMember, b: PooledMember): number {
+  if (!a.isDoubted || !b.isDoubted) return Number(a.isDoubted) - Number(b.isDoubted);
+  return Number(a.relay.missedMs > b.relay.missedMs) - Number(a.relay.missedMs < b.relay.missedMs);
+}
+
+/**
+ * V26: without gossip, the best address may be the only way to the members, and a new connection may
+ * succeed there. So it is asked again before a doubted one, and once more at the end.
+ */
+function triesOf(members: readonly PooledMember[]): readonly PooledMember[] {
+  const [best, second] = members;
+  if (best === undefined || best.isDoubted) return members.slice(0, TRIES_MAX);
+  const again = second === undefined || second.isDoubted ? [best] : [];
+  return [...[...again, ...members].slice(0, TRIES_MAX), best];
+}
+
+function closeIdle({ connections }: Link): void {
+  for (const idle of Object.values(connections.freeSockets).flat()) idle?.destroy();
 }
 
 let trust: { readonly ca: string; readonly secureContext: SecureContext } | undefined;

@@ -5,9 +5,14 @@ import type { NodeSecurity } from "@caucus/security";
 import { RELAY_MESSAGE_BYTES_MAX, RELAY_PATH, RELAY_PROTOCOL } from "./relay-messages.ts";
 import { whenConnected } from "./when-connected.ts";
 
-/** For how long a member that has declined is not asked again. One of 0.4.0 always declines. */
-const DECLINED_MS = 5_000;
-const UPGRADE_MS_MAX = 5_000;
+/**
+ * How long an upgrade may take, and for how long a member that has declined it is not asked again. One of
+ * 0.4.0 always declines. At a load balancer, the next connection may lead to another member.
+ */
+const OF_MEMBER = { upgradeMsMax: 5_000, declinedMs: 5_000 } as const;
+const OF_BALANCER = { upgradeMsMax: 2_000, declinedMs: 500 } as const;
+/** So many connections that were left may still end their calls. A wait can last for minutes. */
+const LEFT_MAX = 2;
 /** Above the interval of pings, and well below Consul's lock delay of 15 s, so that a holder learns in time. */
 const SILENCE_MS_MAX = 9_000;
 
@@ -40,11 +45,17 @@ type Request = (options: { path: string; headers: Record<string, string> }) => C
 export class RelayLink {
   /** What the member has answered in place of the last upgrade. */
   whyDeclined: string | undefined;
+  /** Whether several members may be behind the address. */
+  isBalancer = false;
+  /** When the last connection was opened, and when an attempt has last ended without one. */
+  openedMs: number = Number.NEGATIVE_INFINITY;
+  missedMs: number = Number.NEGATIVE_INFINITY;
   readonly #security: NodeSecurity | undefined;
   readonly #forwarding: Set<ClientRequest>;
   readonly #hasGossip: boolean;
   #usedMs = 0;
   #connection: GrpcConnection | undefined;
+  readonly #left: GrpcConnection[] = [];
   #opening: Promise<Relay> | undefined;
   #declinedUntilMs = 0;
   /** What the member's certificate was verified against. */
@@ -76,14 +87,28 @@ export class RelayLink {
       this.#connection.drain();
   }
 
+  /** Lets later calls open another connection. Returns whether this one was open. */
+  leave(): boolean {
+    if (this.#connection?.isDraining !== false) return false;
+    this.#connection.drain();
+    if (this.#left.push(this.#connection) > LEFT_MAX)
+      this.#left.shift()?.destroy("this agent has left that member");
+    return true;
+  }
+
   get(request: Request): Relay | Promise<Relay> {
     this.#usedMs = performance.now();
     this.#drainIfDistrusted();
     if (this.#connection?.isDraining === false) return this.#connection;
     if (performance.now() < this.#declinedUntilMs) return "declined";
-    this.#opening ??= this.#open(request).finally(() => {
-      this.#opening = undefined;
-    });
+    this.#opening ??= this.#open(request)
+      .then((relay) => {
+        this[relay instanceof GrpcConnection ? "openedMs" : "missedMs"] = performance.now();
+        return relay;
+      })
+      .finally(() => {
+        this.#opening = undefined;
+      });
     return this.#opening;
   }
 
@@ -94,14 +119,17 @@ export class RelayLink {
 
   #open(request: Request): Promise<Relay> {
     this.#authorities = this.#security?.authorities;
+    // A seed that has never answered may as well be a slow member.
+    const isKnownBalancer = this.isBalancer && this.#connection !== undefined;
+    const { declinedMs, upgradeMsMax } = isKnownBalancer ? OF_BALANCER : OF_MEMBER;
     const headers = { connection: "upgrade", upgrade: RELAY_PROTOCOL };
     const sending = request({ path: RELAY_PATH, headers });
     const forget = (): void => void this.#forwarding.delete(sending);
     this.#forwarding.add(sending.once("close", forget));
     whenConnected(sending, () => {
       const late = (): void =>
-        void sending.destroy(new Error(`no answer within ${UPGRADE_MS_MAX} ms`));
-      const timer = setTimeout(late, UPGRADE_MS_MAX);
+        void sending.destroy(new Error(`no answer within ${upgradeMsMax} ms`));
+      const timer = setTimeout(late, upgradeMsMax);
       sending.once("close", () => clearTimeout(timer)).end();
     });
     return new Promise((resolve) => {
@@ -109,7 +137,7 @@ export class RelayLink {
         .on("error", (error) => resolve(withAdvice(error)))
         .once("response", ({ statusCode = 0 }) => {
           this.whyDeclined = REFUSALS[statusCode] ?? `it answers with ${statusCode}`;
-          this.#declinedUntilMs = performance.now() + DECLINED_MS;
+          this.#declinedUntilMs = performance.now() + declinedMs;
           resolve("declined");
           sending.destroy();
         });
