@@ -27,8 +27,16 @@ export interface ClientOptions {
    * it gave. Tokens are sent only over https, or to this machine.
    */
   readonly token?: TokenSource | undefined;
-  /** Timeout of a whole call, including all its attempts, in ms. Default 5,000; 1 to 60,000. */
+  /**
+   * Timeout of a whole call, including all its attempts, in ms. Default 5,000; 1 to 60,000. Time in
+   * the queue counts apart: a call waits there until no other has been answered for this long.
+   */
   readonly timeoutMs?: number;
+  /**
+   * So many calls are under way at once, and further ones queue. Renewals, watches and locks don't
+   * count. Default 64, and 6 in a browser, which opens no more connections to one node.
+   */
+  readonly callsMax?: number;
   /**
    * The first pause once every endpoint has failed, in ms. The pause doubles each time, up to ten
    * times this value. Default 50.
@@ -44,7 +52,7 @@ export interface ClientOptions {
 }
 
 export interface CallOptions {
-  /** Timeout of the whole call, 1 to 60,000 ms. Default: the client's. */
+  /** Timeout of the whole call once it has left the queue, 1 to 60,000 ms. Default: the client's. */
   readonly timeoutMs?: number | undefined;
   /** Ends the call with the code `aborted`, or with its reason if that is a CaucusError. */
   readonly signal?: AbortSignal | undefined;
@@ -55,12 +63,16 @@ export type ClientConfig = Required<Omit<ClientOptions, "cluster" | "token">> &
 
 /** Default and range of each number. */
 export const CLIENT_OPTIONS: NumberOptions<
-  Pick<ClientConfig, "timeoutMs" | "retryPauseMs" | "silenceMs">
+  Pick<ClientConfig, "timeoutMs" | "callsMax" | "retryPauseMs" | "silenceMs">
 > = {
   timeoutMs: { default: 5_000, max: 60_000, unit: "ms" },
+  callsMax: 64,
   retryPauseMs: { default: 50, max: 10_000, unit: "ms" },
   silenceMs: { default: 22_000, unit: "ms" },
 };
+
+/** Further requests would wait inside the browser, where renewals can't pass them. */
+const BROWSER_CALLS_MAX = 6;
 
 /** Throws CaucusError `invalid_argument`, which lists each problem and what is allowed. */
 export function resolveClientConfig(options: ClientOptions): ClientConfig {
@@ -71,9 +83,10 @@ export function resolveClientConfig(options: ClientOptions): ClientConfig {
     cluster,
     token,
     transport = isNode ? nodeTransport() : webTransport(),
+    callsMax = isNode ? undefined : BROWSER_CALLS_MAX,
     ...timeouts
   } = options;
-  const config = problems.numbers(CLIENT_OPTIONS, timeouts);
+  const config = problems.numbers(CLIENT_OPTIONS, { ...timeouts, callsMax });
   const isList = Array.isArray(endpoints);
   if (!isList) problems.add("endpoints", endpoints, 'a list such as ["http://host:port"]');
   else if (endpoints.length === 0)

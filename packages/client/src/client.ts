@@ -14,6 +14,7 @@ import { type Lease, type LeaseOptions, openLease } from "./leases/lease.ts";
 import { type LeaseCalls, leasesOf } from "./leases/lease-calls.ts";
 import { type LoadCalls, loadCallsOf } from "./load-calls.ts";
 import { type Locks, locksOf } from "./locks/locks.ts";
+import { CallQueue, countedSlots } from "./requests/call-queue.ts";
 import { RequestLoop } from "./requests/request-loop.ts";
 import {
   type Balancer,
@@ -48,15 +49,16 @@ export interface Client extends Keys, Locks, HistoryCalls, ClusterCalls, BackupC
 
 /** Throws CaucusError `invalid_argument` for bad options. Does not connect until the first call. */
 export function createClient(options: ClientOptions): Client {
-  const loop = new RequestLoop(resolveClientConfig(options));
+  const config = resolveClientConfig(options);
+  const loop = new RequestLoop(config, new CallQueue(countedSlots(config.callsMax)));
   const lasting: Pick<Client, "lease" | "session"> = {
     lease: (wanted) => openLease(loop, wanted),
     session: (call) => openSession(loop, call),
   };
   const discovery: Pick<Client, "register" | "discover" | "balancer"> = {
-    register: (service, wanted) => register(loop, service, wanted),
+    register: (service, wanted) => register(loop.unqueued, service, wanted),
     discover: async (service, wanted) => (await discover(loop, service, wanted)).instances,
-    balancer: (service, wanted) => openBalancer(loop, service, wanted),
+    balancer: (service, wanted) => openBalancer(loop.unqueued, service, wanted),
   };
   return {
     ...keysOf(loop, plainWriter(loop), TEXT),

@@ -80,7 +80,8 @@ export function clusterCallsOf(loop: RequestLoop): ClusterCalls {
     call: CallOptions | undefined,
     read: Read<Answer>,
   ): Promise<Answer> =>
-    loop.run({ safety: "write", method: "POST", path: `/api/${name}`, body, read }, call);
+    // A change of the members may wait for a learner to catch up.
+    loop.unqueued.run({ safety: "write", method: "POST", path: `/api/${name}`, body, read }, call);
   async function askOnce(
     endpoint: string,
     request: ApiRequest,

@@ -33,6 +33,8 @@ export interface ScriptedCluster {
   pass(durationMs: number): Promise<void>;
   /** Lets time pass that only the wall clock sees. */
   suspend(durationMs: number): void;
+  /** Lets time pass in which no timer runs, as while the program computes. */
+  block(durationMs: number): void;
 }
 
 export function retentionAt(revision: number): ScriptedAnswer {
@@ -96,7 +98,10 @@ export function scriptedCluster(
   const suspend = (durationMs: number): void => {
     suspendedMs += durationMs;
   };
-  return { client, requests, bodies, subscriptions, pass, suspend };
+  const block = (durationMs: number): void => {
+    nowMs += durationMs;
+  };
+  return { client, requests, bodies, subscriptions, pass, suspend, block };
 }
 
 function hang(signal: AbortSignal): Promise<never> {

@@ -112,8 +112,8 @@ export function keysOf<In, Out>(
     transaction: (body = {}) =>
       new Transaction({ writer, format, branch: "success", body: async () => body }),
     watch: (keys, options = {}) =>
-      openWatch(loop, format, typeof keys === "string" ? { prefix: keys } : keys, options),
-    mirror: (prefix, options = {}) => openMirror(loop, format, prefix, options),
+      openWatch(loop.unqueued, format, typeof keys === "string" ? { prefix: keys } : keys, options),
+    mirror: (prefix, options = {}) => openMirror(loop.unqueued, format, prefix, options),
     bytes: () => keysOf(loop, writer, BYTES),
     json: (schema) => keysOf(loop, writer, jsonFormat(schema)),
   };

@@ -6,6 +6,7 @@ import {
   readOpenedSession,
 } from "../answers/state-answers.ts";
 import { type CallOptions, timeoutOf } from "../client-config.ts";
+import { CallQueue, type Slots } from "../requests/call-queue.ts";
 import { clock } from "../requests/clock.ts";
 import { withOutcome } from "../requests/failures.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
@@ -49,11 +50,12 @@ export async function openSession(loop: RequestLoop, call: CallOptions = {}): Pr
   const opened = await sessionsOf(loop).open(call);
   const id = opened.session;
   const life = new Scope(call.signal);
-  const keys = keysOf(loop, sessionWriter(loop, opened, life), TEXT);
+  const writerAt = sessionWriters(loop, opened, life);
+  const keys = keysOf(loop, writerAt(loop), TEXT);
   if (life.signal.aborted) throw abortError(life.signal);
   // Only writes keep a session alive. In Node.js, this must not keep the process alive as well.
   const touch = (): unknown =>
-    keys
+    keysOf(loop, writerAt(loop.unqueued), TEXT)
       .transaction()
       .commit()
       .catch(() => {});
@@ -74,41 +76,47 @@ export async function openSession(loop: RequestLoop, call: CallOptions = {}): Pr
 
 const NUMBERED = `a session numbers its writes itself, so it can't honour the option "session"`;
 
-function sessionWriter(loop: RequestLoop, opened: OpenedSession, life: Scope): Writer {
+/** Returns the writer of the session for a loop. All its writers share one window. */
+function sessionWriters(
+  { queue: next }: RequestLoop,
+  opened: OpenedSession,
+  life: Scope,
+): (loop: RequestLoop) => Writer {
   const window = new SessionWindow(opened.window);
-  return async (request, options = {}) => {
-    const deadlineMs = clock.monotonicMs() + timeoutOf(loop.config, options);
-    const scope = new Scope(life.signal, options.signal);
-    const { signal } = scope;
-    let sequence: number | undefined;
-    try {
-      if (options.session !== undefined) throw new CaucusError("invalid_argument", NUMBERED);
-      sequence = await window.take(deadlineMs, signal);
-      const session = { id: opened.session, sequence, lowestUnanswered: window.lowest };
-      const timeoutMs = Math.max(1, Math.round(deadlineMs - clock.monotonicMs()));
-      return await plainWriter(loop)(request, { ...options, session, signal, timeoutMs });
-    } catch (thrown) {
-      const error = CaucusError.from(thrown);
-      if (sequence === undefined) throw withOutcome(error, "not_applied");
-      if (error.code === "session_expired") life.end(error);
-      throw error;
-    } finally {
-      scope.detach();
-      if (sequence !== undefined) window.giveBack(sequence);
-    }
-  };
+  const queue = new CallQueue(window, { next });
+  return (loop) =>
+    async (request, options = {}) => {
+      const timeoutMs = timeoutOf(loop.config, options);
+      const scope = new Scope(life.signal, options.signal);
+      const { signal } = scope;
+      let isNumbered = false;
+      try {
+        if (options.session !== undefined) throw new CaucusError("invalid_argument", NUMBERED);
+        return await queue.run(timeoutMs, signal, (sequence) => {
+          isNumbered = true;
+          const session = { id: opened.session, sequence, lowestUnanswered: window.lowest };
+          return plainWriter(loop)(request, { ...options, session, signal }).catch((thrown) => {
+            // This comes before the window moves, so that no further write is sent.
+            if (CaucusError.from(thrown).code === "session_expired") life.end(thrown);
+            throw thrown;
+          });
+        });
+      } catch (thrown) {
+        throw isNumbered ? thrown : withOutcome(CaucusError.from(thrown), "not_applied");
+      } finally {
+        scope.detach();
+      }
+    };
 }
 
 /**
  * Numbers the writes of a session. The cluster keeps only so many answers, so a write waits while its
  * number would be too far ahead of the lowest unanswered one.
  */
-class SessionWindow {
+class SessionWindow implements Slots {
   readonly #size: number;
   /** In ascending order. */
   readonly #unanswered = new Set<number>();
-  /** In order of arrival. Each waits only until its deadline. */
-  readonly #waiting = new Set<(sequence: number) => void>();
   #next = 1;
 
   constructor(size: number) {
@@ -120,38 +128,14 @@ class SessionWindow {
     return lowest;
   }
 
-  /** @throws CaucusError `overloaded` at the deadline, or that of the signal */
-  take(deadlineMs: number, signal: AbortSignal): Promise<number> {
-    return new Promise((resolve, reject) => {
-      const scope = new Scope(signal);
-      scope.signal.throwIfAborted();
-      const begin = (sequence: number): void => {
-        scope.detach();
-        resolve(sequence);
-      };
-      scope.signal.addEventListener("abort", () => {
-        this.#waiting.delete(begin);
-        reject(abortError(scope.signal));
-      });
-      this.#waiting.add(begin);
-      const limit = `a session has at most ${this.#size} writes under way`;
-      scope.endAt(deadlineMs, () => CaucusError.overloaded(limit));
-      this.#admit();
-    });
+  take(): number | undefined {
+    if (this.#next >= this.lowest + this.#size) return undefined;
+    this.#unanswered.add(this.#next);
+    return this.#next++;
   }
 
   /** The write has its answer, or will never be sent again. */
   giveBack(sequence: number): void {
     this.#unanswered.delete(sequence);
-    this.#admit();
-  }
-
-  #admit(): void {
-    for (const begin of this.#waiting) {
-      if (this.#next >= this.lowest + this.#size) return;
-      this.#waiting.delete(begin);
-      this.#unanswered.add(this.#next);
-      begin(this.#next++);
-    }
   }
 }

@@ -63,7 +63,8 @@ export function renewLease(
   id: string,
   call?: CallOptions,
 ): Promise<Timed<LeaseGrant>> {
-  return loop.timed(stateRequest("read", `POST ${pathOf(id)}/keep-alive`, readLeaseGrant), call);
+  const request = stateRequest("read", `POST ${pathOf(id)}/keep-alive`, readLeaseGrant);
+  return loop.unqueued.timed(request, call);
 }
 
 /** Never rejects: a lease that can't be revoked expires, so waiting any longer is of no use. */

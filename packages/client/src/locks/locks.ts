@@ -76,7 +76,7 @@ export function locksOf(loop: RequestLoop): Locks {
     if (typeof lead !== "function") {
       throw new CaucusError("invalid_argument", `the work must be a function, not ${typeof lead}`);
     }
-    const acquired = await acquire(loop, { name, value }, options);
+    const acquired = await acquire(loop.unqueued, { name, value }, options);
     const query = { token: acquired.claim.token };
     const route = `PUT ${lockPath(name, "elections")}` as const;
     const proclaim: ElectedLeader["proclaim"] = async (value, call) => {
@@ -84,7 +84,9 @@ export function locksOf(loop: RequestLoop): Locks {
       await loop.run(stateRequest("write", route, readRevision, { query, body: { value } }), call);
     };
     try {
-      return await hold(loop, name, acquired, options, (held) => lead({ ...held, proclaim }));
+      return await hold(loop.unqueued, name, acquired, options, (held) =>
+        lead({ ...held, proclaim }),
+      );
     } finally {
       await acquired.lease.revoke();
     }
@@ -92,7 +94,7 @@ export function locksOf(loop: RequestLoop): Locks {
   return {
     elect,
     lock: (name, work, options) => elect(name, "", work, options),
-    observe: (name, options) => observeHolder(loop, name, options),
+    observe: (name, options) => observeHolder(loop.unqueued, name, options),
     listLocks: ({ after, limit, ...call } = {}) =>
       loop.run(
         stateRequest("read", "GET /api/locks", readLockPage, { query: { after, limit } }),

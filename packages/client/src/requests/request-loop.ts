@@ -12,6 +12,7 @@ import {
   otherCluster,
   strangersAnswer,
 } from "./attempt.ts";
+import type { CallQueue } from "./call-queue.ts";
 import { clock } from "./clock.ts";
 import { Endpoints } from "./endpoints.ts";
 import { Failures, isLasting, isPassing, type Safety } from "./failures.ts";
@@ -51,21 +52,38 @@ const LEADER_MS_MAX = 1_000;
 
 export const CLUSTER: ApiRequest = { method: "GET", path: "/api/cluster" };
 
+/** What the calls of a client have learned, whether they queue or not. */
+interface Learned {
+  readonly endpoints: Endpoints;
+  readonly revisions: RevisionGuard;
+  cluster: string | undefined;
+}
+
 export class RequestLoop {
   readonly config: ClientConfig;
   readonly endpoints: Endpoints;
-  readonly revisions: RevisionGuard = new RevisionGuard();
-  #cluster: string | undefined;
+  readonly revisions: RevisionGuard;
+  readonly queue: CallQueue | undefined;
+  /** The same loop for renewals, watches and waits, which must not stand behind a program's other calls. */
+  readonly unqueued: RequestLoop;
+  readonly #learned: Learned;
 
-  constructor(config: ClientConfig) {
+  constructor(config: ClientConfig, queue: CallQueue | undefined, learned?: Learned) {
     this.config = config;
-    this.endpoints = new Endpoints(config.endpoints);
-    this.#cluster = config.cluster;
+    this.queue = queue;
+    this.#learned = learned ?? {
+      endpoints: new Endpoints(config.endpoints),
+      revisions: new RevisionGuard(),
+      cluster: config.cluster,
+    };
+    this.endpoints = this.#learned.endpoints;
+    this.revisions = this.#learned.revisions;
+    this.unqueued = queue ? new RequestLoop(config, undefined, this.#learned) : this;
   }
 
   /** The cluster whose data this client has seen. It accepts no answer from any other. */
   get cluster(): string | undefined {
-    return this.#cluster;
+    return this.#learned.cluster;
   }
 
   /** How long to wait after something has failed this often in a row, counted from 0. */
@@ -86,7 +104,12 @@ export class RequestLoop {
     try {
       requireLossless(request.query);
       requireLossless(request.body);
-      return await this.#tryInTurn(request, call, failures);
+      if (this.queue === undefined) return await this.#tryInTurn(request, call, failures);
+      // The program may change its objects as soon as it has made the call.
+      const [copy, timeoutMs, { signal }] = [copyOf(request), timeoutOf(this.config, call), call];
+      return await this.queue.run(timeoutMs, signal, () =>
+        this.#tryInTurn(copy, { timeoutMs, signal }, failures),
+      );
     } catch (thrown) {
       throw failures.final(CaucusError.from(thrown));
     }
@@ -116,7 +139,7 @@ export class RequestLoop {
         if (signal?.aborted) throw abortError(signal);
         if (leftMs <= (failures.last ? furtherMs : 0)) throw failures.timeIsOver(timeoutMs);
         const shareMs = shareOf(safety, leftMs, left.length);
-        const options = { ...config, cluster: this.#cluster, timeoutMs: shareMs, signal };
+        const options = { ...config, cluster: this.#learned.cluster, timeoutMs: shareMs, signal };
         const outcome = unlessStranger(request, await attempt(endpoint, request, options));
         if (outcome.kind === "answer") {
           failures.answered();
@@ -146,21 +169,29 @@ export class RequestLoop {
    */
   #recognize(endpoint: string, found: string | undefined): void {
     if (found === undefined) return;
-    this.#cluster ??= found;
-    if (found !== this.#cluster) throw otherCluster(endpoint, found, this.#cluster);
+    this.#learned.cluster ??= found;
+    if (found !== this.#learned.cluster) throw otherCluster(endpoint, found, this.#learned.cluster);
   }
 
   /** Asks a node for the leader, which becomes the next endpoint to try. */
   async #learnLeader(endpoint: string, deadlineMs: number, signal?: AbortSignal): Promise<void> {
     const leftMs = deadlineMs - clock.monotonicMs();
     const timeoutMs = Math.min(leftMs, Math.max(LEADER_MS_MAX, leftMs / 5));
-    const options = { ...this.config, cluster: this.#cluster, timeoutMs, signal };
+    const options = { ...this.config, cluster: this.#learned.cluster, timeoutMs, signal };
     const outcome = await attempt(endpoint, CLUSTER, options);
     const body = outcome.kind === "answer" ? outcome.body : undefined;
     const address = fieldOf(fieldOf(body, "leader"), "api_addr");
     const leader = `${new URL(endpoint).protocol}//${String(address)}`;
     if (typeof address === "string" && URL.canParse(leader)) this.endpoints.prefer(leader);
   }
+}
+
+/** Copies plain objects and arrays. Texts, which may be large, are shared. */
+function copyOf<Value>(value: Value): Value {
+  if (Array.isArray(value)) return value.map(copyOf) as Value;
+  if (value?.constructor !== Object) return value;
+  const fields = Object.entries(value).map(([name, field]) => [name, copyOf(field)]);
+  return Object.fromEntries(fields) as Value;
 }
 
 /** An answer that names no cluster counts as a node's only if it can be read. */

@@ -118,13 +118,15 @@ export function servicesOf(loop: RequestLoop): ServiceCalls {
       const endpoints = node === undefined ? homesOf(loop, options) : loop.config.endpoints;
       const cluster = loop.cluster === undefined ? {} : { cluster: loop.cluster };
       const isAnywhere = endpoints.length === loop.config.endpoints.length;
-      const own = isAnywhere ? loop : new RequestLoop({ ...loop.config, ...cluster, endpoints });
+      const own = isAnywhere
+        ? loop
+        : new RequestLoop({ ...loop.config, ...cluster, endpoints }, loop.queue);
       return own.run(registering({ service, id, node }, options), options);
     },
     deregister: async (instance, { reason, ...call } = {}) =>
       loop.run(deregistering(instance, reason), call),
     heartbeat: async (instance, { check, output, status, ...call } = {}) =>
-      loop.run(beating(instance, { check, output, status }), call),
+      loop.unqueued.run(beating(instance, { check, output, status }), call),
     setMaintenance: async (instance, reason, call) =>
       loop.run(maintaining({ ...instance }, reason), call),
     nodes: ({ consistency, ...call } = {}) =>
@@ -150,7 +152,7 @@ export function servicesOf(loop: RequestLoop): ServiceCalls {
       });
       return (await loop.run(request, call)).events;
     },
-    watch: (options) => watchServices(loop, options),
+    watch: (options) => watchServices(loop.unqueued, options),
   };
 }
 
