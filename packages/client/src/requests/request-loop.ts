@@ -17,7 +17,7 @@ import { clock } from "./clock.ts";
 import { Endpoints } from "./endpoints.ts";
 import { Failures, isLasting, isPassing, type Safety } from "./failures.ts";
 import { requireLossless } from "./lossless.ts";
-import { type Moment, now } from "./moment.ts";
+import { type Moment, msSince, now } from "./moment.ts";
 import { RevisionGuard } from "./revision-guard.ts";
 import { abortError, pause } from "./scope.ts";
 
@@ -49,6 +49,9 @@ const FURTHER_READ_MS_MIN = 50;
  * unless it hangs. A client with a long timeout allows a fifth of that.
  */
 const LEADER_MS_MAX = 1_000;
+
+/** An address that fails without an answer after this long is silent, and has not just refused. */
+const SILENT_MS_MIN = 1_000;
 
 export const CLUSTER: ApiRequest = { method: "GET", path: "/api/cluster" };
 
@@ -151,6 +154,7 @@ export class RequestLoop {
         isHopeless &&= isLasting(outcome);
         const isFaulty = outcome.kind !== "refused" || isPassing(outcome.error);
         if (isFaulty && !signal?.aborted) endpoints.avoid(endpoint);
+        if (outcome.kind !== "refused" && msSince(sent) >= SILENT_MS_MIN) endpoints.doubt(endpoint);
         failures.add(endpoint, outcome);
         if (isHopeless && left.length === 1) throw outcome.error;
         if (outcome.error.code === "not_leader") await this.#learnLeader(endpoint, endMs, signal);

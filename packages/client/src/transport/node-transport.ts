@@ -1,9 +1,10 @@
 /** The transport of Node.js: `node:http` or `node:https`, with Server-Sent Events for subscriptions. */
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { CaucusError, decodeText, HostCache, SentEventReader } from "@caucus/base";
-import { parseJson } from "../answers/json.ts";
+import { fieldOf, parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import { clock } from "../requests/clock.ts";
+import { distrust, isDistrusted, noteOpened } from "./connection-trust.ts";
 import {
   apiUrl,
   bearerHeader,
@@ -60,11 +61,15 @@ export function nodeTransport(options: NodeTransportOptions = {}): Transport {
   return {
     async send(request) {
       const response = await begin(request, settings());
+      const { socket } = response;
       const header = (name: string): string | undefined => response.headers[name]?.toString();
       const { statusCode: status = 0 } = response;
       if (request.isDownload && status === 200)
         return { status, header, text: "", bytes: response };
-      return { status, header, text: await textOf(response) };
+      const text = await textOf(response);
+      if (status === 504 || (status === 503 && fieldOf(parseJson(text), "code") !== "overloaded"))
+        distrust(request.url, socket);
+      return { status, header, text };
     },
     async *subscribe(endpoint, subscription, signal, token) {
       const response = await begin(requestOf(endpoint, subscription, signal, token), settings());
@@ -209,6 +214,8 @@ function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise
     const sending = request(url, { ...(options as RequestOptions), method, headers, signal });
     let isSent = false;
     sending.once("socket", (socket) => {
+      if (!sending.reusedSocket) noteOpened(socket);
+      else if (isDistrusted(url, socket)) return void sending.destroy();
       const timer = clock.after(STEP_MS_MAX, () => sending.destroy(new Error("ETIMEDOUT")));
       sending.once("close", () => clock.cancel(timer));
       const send = (): void => {
@@ -225,6 +232,7 @@ function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise
     });
     sending.on("error", () => {});
     sending.once("error", (cause: NodeJS.ErrnoException) => {
+      if (isSent && fieldOf(signal.reason, "code") === "timeout") distrust(url, sending.socket);
       if (isSent) reject(cause);
       else if (sending.reusedSocket && !signal.aborted) resolve(begin(wanted, options));
       else
