@@ -62,8 +62,7 @@ const ADD: CliCommand = defineChange<AddFlags>({
     const deadlineMs = performance.now() + flags.timeoutMs;
     const client = clientOf(flags);
     const receipt = await client.addLearner(id, rpcAddress === undefined ? {} : { rpcAddress });
-    if (!flags.noWait)
-      await untilCaughtUp(() => leaderView(client, flags), id, deadlineMs, context);
+    if (!flags.noWait) await untilCaughtUp(client, flags, id, deadlineMs, context);
     // A node that already votes stays a voter.
     const role = receipt.voters.includes(id) ? "voter" : "learner";
     const said = `node ${id} is a ${role}${flags.noWait ? "" : " and up to date"}`;
@@ -76,7 +75,8 @@ const CATCH_UP_POLL_MS = 100;
 
 /** Waits until the node has every entry that was committed when the wait began. */
 async function untilCaughtUp(
-  look: () => Promise<ClusterView>,
+  client: Client,
+  flags: ClientFlags,
   id: number,
   deadlineMs: number,
   { stderr }: CommandContext,
@@ -85,8 +85,10 @@ async function untilCaughtUp(
   let target: number | undefined;
   try {
     while (performance.now() < deadlineMs) {
-      const view = await look();
-      const match = view.members.find((member) => member.id === id)?.matchIndex ?? 0;
+      const view = await leaderView(client, flags);
+      const match =
+        view.members.find((member) => member.id === id)?.matchIndex ??
+        (await appliedIndexOf(client, id));
       target ??= view.commitIndex;
       if (match >= target) return;
       bar.update(match, target, `node ${id} has ${match} of ${target} log entries`);
@@ -99,6 +101,12 @@ async function untilCaughtUp(
     "timeout",
     `node ${id} is a learner, but did not catch up in time. Check that it is running and that its address is right; caucus status shows how far it has come`,
   );
+}
+
+/** Only the leader knows what a member has, and it may be out of reach. But any member can ask that one. */
+async function appliedIndexOf(client: Client, id: number): Promise<number> {
+  const reports = await client.reports().catch(() => []);
+  return reports.find((member) => member.id === id)?.report?.appliedIndex ?? 0;
 }
 
 interface VoterFlags extends ClientFlags {

@@ -3,6 +3,7 @@ import type { Client, ClusterView } from "@caucus/client";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
 import { CLIENT_SCHEMA, type ClientFlags, endpointAt } from "../client/client-schema.ts";
+import { viewsBehind } from "./node-reports.ts";
 
 /**
  * The client flags with a longer timeout, because a membership change may have to commit a joint
@@ -32,6 +33,6 @@ export async function leaderView(client: Client, flags: ClientFlags): Promise<Cl
     const timeoutMs = Math.max(1_000, Math.floor(flags.timeoutMs / 5));
     return await client.status(endpointAt(flags, leader.apiAddress), { timeoutMs });
   } catch {
-    return view;
+    return (await viewsBehind(client, flags.endpoint, view, [leader])).get(leader.key) ?? view;
   }
 }

@@ -24,6 +24,36 @@ export async function reportOf(
 }
 
 /**
+ * A member's own address may be out of reach, and a given endpoint a load balancer. Requests that are
+ * made at once need a connection each, so they reach different members there. Returns the views that
+ * have come, by the keys of their nodes. The search ends once it has those of all `wanted` members.
+ */
+export async function viewsBehind(
+  client: Client,
+  endpoints: readonly string[],
+  { members }: ClusterView,
+  wanted: readonly MemberView[],
+): Promise<ReadonlyMap<string, ClusterView>> {
+  const found = new Map<string, ClusterView>();
+  const isMissing = (): boolean => wanted.some(({ key }) => !found.has(key));
+  const search = async (endpoint: string): Promise<void> => {
+    if (members.some(({ apiAddress }) => endpoint.endsWith(`//${apiAddress}`))) return;
+    // Other clients take turns of the balancer too, so a round can miss a member.
+    for (const share of [2, 4]) {
+      if (!isMissing()) return;
+      const asked = Array.from({ length: share * members.length }, () =>
+        reportOf(client, endpoint, undefined),
+      );
+      const views = (await Promise.all(asked)).flatMap(({ view }) => view ?? []);
+      for (const view of views) found.set(view.node.key, view);
+      if (new Set(views.map(({ node }) => node.key)).size < 2) return;
+    }
+  };
+  await Promise.all(endpoints.map(search));
+  return found;
+}
+
+/**
  * The most recent view: the one with the highest term and, within that term, the highest commit
  * index.
  */

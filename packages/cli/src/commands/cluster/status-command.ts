@@ -15,7 +15,7 @@ import {
   jsonText,
 } from "../client/client-schema.ts";
 import { tableText } from "../client/table-text.ts";
-import { bestView, type NodeReport, noAnswer, reportOf } from "./node-reports.ts";
+import { bestView, type NodeReport, noAnswer, reportOf, viewsBehind } from "./node-reports.ts";
 
 /** Here the timeout applies to each node, so its default is lower than in other commands. */
 export const STATUS_SCHEMA: OptionSchema<ClientFlags> = {
@@ -64,7 +64,7 @@ async function withMembers(
   given: readonly NodeReport[],
 ): Promise<readonly NodeReport[]> {
   const members = seen.members.toSorted((a, b) => a.id - b.id);
-  const known = await Promise.all(
+  const direct = await Promise.all(
     members.map(async (member) => {
       // A given endpoint may be an agent or a load balancer in front of the member.
       const endpoint = endpointAt(flags, member.apiAddress);
@@ -73,6 +73,13 @@ async function withMembers(
       return await reportOf(client, endpoint, member);
     }),
   );
+  const silent = members.filter((_, at) => direct[at]?.view === undefined);
+  const answering = given.flatMap(({ endpoint, view }) => (view === undefined ? [] : [endpoint]));
+  const behind = await viewsBehind(client, answering, seen, silent);
+  const known = direct.map((report): NodeReport => {
+    const view = report.view ?? behind.get(report.member?.key ?? "");
+    return view === undefined ? report : { ...report, view, error: undefined };
+  });
   const isListed = ({ endpoint, view }: NodeReport): boolean =>
     known.some((one) => one.endpoint === endpoint || one.member?.key === (view?.node.key ?? ""));
   return [...known, ...given.filter((report) => !isListed(report))];

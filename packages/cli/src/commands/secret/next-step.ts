@@ -15,7 +15,7 @@ export interface NextStep {
 export function nextStep(nodes: readonly NodeSecrets[], silent: readonly string[]): NextStep {
   if (silent.length > 0 || nodes.length === 0) {
     return wait(
-      `nothing is known about node ${silent.join(", ")}. Start it with the secret, or remove it.`,
+      `nothing is known about node ${silent.join(", ")}. If it runs with the secret, use a machine that reaches its own address, and not only a load balancer. Otherwise start it with the secret, or remove it.`,
     );
   }
   const used = new Set(nodes.map(({ secrets }) => secrets[0]?.id));
