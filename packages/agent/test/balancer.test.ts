@@ -126,16 +126,19 @@ describe("an agent behind a load balancer", { timeout: 120_000 }, () => {
     await feed;
   });
 
-  it("V26: opens few connections while no member has a leader, and closes old ones", async (t) => {
+  it("V26: opens few connections while requests fail, and cuts old waits only once renewals are late", async (t) => {
     const { ask, balancer, first, pass, second } = await sceneOf(t);
     [first.mood, second.mood] = ["leaderless", "leaderless"];
-    for (let round = 1; round <= 5; round++) {
+    const accepted: number[] = [];
+    for (let round = 1; round <= 4; round++) {
       ask("read", "/wait").catch(() => {});
+      await eventually("it waits", () => first.waits.length + second.waits.length === round);
       for (let request = 0; request < 10; request++) await assert.rejects(ask("read"));
-      assert.equal(balancer.accepted, 1 + round);
+      accepted.push(balancer.accepted);
       pass(3_000);
     }
-    await eventually("at most three are open", () => balancer.used.length <= 3);
+    assert.deepEqual(accepted, [2, 3, 3, 4]);
+    await eventually("the oldest connection is closed", () => balancer.used.length === 3);
   });
 
   it("V26: does not take a stopping member's word for the others", async (t) => {

@@ -20,6 +20,8 @@ const TRIES_MAX = 3;
  * `outageMs`, probably no member has a leader, and the connections of a fleet would only burden them.
  */
 const RECONNECT = { pauseMs: 3_000, outageMs: 20_000, outagePauseMs: 10_000 } as const;
+/** An agent without gossip renews every five seconds. After this long, a renewal has failed or hangs. */
+const RENEWAL_LATE_MS = 7_000;
 /** A connection that is idle for this long is closed. The member would keep it for longer. */
 const IDLE_MS = 30_000;
 /** The timeout for each address of a host name. Node's 250 ms give up on one that is far away. */
@@ -189,9 +191,10 @@ export class MemberPool {
   leave({ address }: PooledMember): void {
     const [link, nowMs] = [this.#linkTo(address), performance.now()];
     const { outageMs, outagePauseMs, pauseMs } = RECONNECT;
-    const isOutage = nowMs - link.renewedMs >= outageMs;
-    const isDue = nowMs - link.reconnectedMs >= (isOutage ? outagePauseMs : pauseMs);
-    if (!link.relay.isBalancer || !isDue || !link.relay.leave()) return;
+    const unrenewedMs = nowMs - link.renewedMs;
+    const isDue = nowMs - link.reconnectedMs >= (unrenewedMs >= outageMs ? outagePauseMs : pauseMs);
+    if (!link.relay.isBalancer || !isDue || !link.relay.leave(unrenewedMs >= RENEWAL_LATE_MS))
+      return;
     link.reconnectedMs = nowMs;
     closeIdle(link);
   }

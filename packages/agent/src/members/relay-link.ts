@@ -55,7 +55,7 @@ export class RelayLink {
   readonly #hasGossip: boolean;
   #usedMs = 0;
   #connection: GrpcConnection | undefined;
-  readonly #left: GrpcConnection[] = [];
+  #left: GrpcConnection[] = [];
   #opening: Promise<Relay> | undefined;
   #declinedUntilMs = 0;
   /** What the member's certificate was verified against. */
@@ -87,9 +87,14 @@ export class RelayLink {
       this.#connection.drain();
   }
 
-  /** Lets later calls open another connection. Returns whether this one was open. */
-  leave(): boolean {
-    if (this.#connection?.isDraining !== false) return false;
+  /**
+   * Lets later calls open another connection, and returns whether it has. If too many that were left still
+   * have calls, only an urgent change cuts the oldest: the holder of a lock may be waiting there.
+   */
+  leave(isUrgent: boolean): boolean {
+    this.#left = this.#left.filter(({ openCalls }) => openCalls > 0);
+    const isAllowed = isUrgent || this.#left.length < LEFT_MAX;
+    if (this.#connection?.isDraining !== false || !isAllowed) return false;
     this.#connection.drain();
     if (this.#left.push(this.#connection) > LEFT_MAX)
       this.#left.shift()?.destroy("this agent has left that member");
