@@ -37,5 +37,10 @@ export const AUTOPILOT_MUTANTS: readonly Mutant[] = [
   ),
   mutant("operator's transfer undone", node(MONITOR, "chosenTerm ?? this.#chosenTerm", "0")),
   mutant("hand-over against the policy", node(MONITOR, "!readHandOver(state)", "false")),
+  mutant(
+    "whole pause after a hand-over that has helped",
+    node(MONITOR, "? 1 : LATER_LEADER_PAUSE_SHARE", "? 1 : 1"),
+  ),
+  mutant("short pause for the successor", node(MONITOR, "=== this.#last.term", "=== 0")),
   mutant("pause between hand-overs stays", node(RULES, "doublings + 1", "0")),
 ];

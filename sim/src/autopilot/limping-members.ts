@@ -87,6 +87,19 @@ const CASES: Readonly<Record<string, Case>> = {
       moveAway(leader);
     },
   },
+  // The pause of 40 s after a hand-over that has not helped would end too late.
+  "N275: No Pause After A Hand-Over That Helped": {
+    handOvers: 2,
+    withinMs: 24_000,
+    async begin({ leader, moveAway, pass, world }) {
+      moveAway(leader);
+      for (let seconds = 0; seconds < 35 && leaderOf(world) === leader; seconds++)
+        await pass(1_000);
+      await pass(3_000);
+      // Like an election, a transfer that Raft makes by itself is no operator's choice.
+      leaderOf(world)?.node?.driver?.transferLeadership(leader.process?.key, () => {});
+    },
+  },
   // As under a quota, whoever leads is starved. The pauses are 40 s and then 80.
   "N275: Pauses Lengthen": {
     handOvers: 2,

@@ -15,6 +15,11 @@ const PING_LIMITS = { beginWithinMs: 5_000, timeoutMs: 5_000 };
 /** For so long a leader must limp before it hands over, and again after a transfer that has failed. */
 const LIMPING_MS_MIN = 10_000;
 const FIRST_PAUSE_MS = 600_000;
+/**
+ * Only the successor can show that a hand-over was futile. Any later leader waits for this share of the
+ * pause, which still slows the hand-overs down if successors fail again and again.
+ */
+const LATER_LEADER_PAUSE_SHARE = 1 / 20;
 /** A voter does not take over if its log lags by so much more than a round trip, or a write of its disk takes so long. */
 const LAG_MS_MAX = 500;
 const DISK_WAIT_MS_MAX = 100;
@@ -33,7 +38,8 @@ export class LeaderMonitor implements MemberJob {
   readonly #trips = new RoundTrips();
   #uses: readonly { atMs: number; processorMs: number; activeMs: number }[] = [];
   #limpsSinceMs: number | undefined;
-  #last = { doublings: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** The last hand-over, and the term of its successor. */
+  #last = { doublings: 0, atMs: Number.NEGATIVE_INFINITY, term: 0 };
   /** The term of the leader that an operator has chosen. */
   #chosenTerm = 0;
 
@@ -63,7 +69,8 @@ export class LeaderMonitor implements MemberJob {
     const { clock, clocks, raft, space } = this.#parts;
     const nowMs = clock.monotonicMs();
     this.#chosenTerm = chosenTerm ?? this.#chosenTerm;
-    if (doublings !== undefined) this.#last = { doublings, atMs: nowMs };
+    if (doublings !== undefined)
+      this.#last = { doublings, atMs: nowMs, term: raft.driver.view().term };
     const { diskWaitMs, lag } = raft.status();
     const hasGoodDisk = diskWaitMs < DISK_WAIT_MS_MAX && (space?.reading.state ?? "ok") === "ok";
     const isFit =
@@ -131,9 +138,10 @@ export class LeaderMonitor implements MemberJob {
     if (best === undefined || nowMs - (this.#limpsSinceMs ?? nowMs) < LIMPING_MS_MIN) return;
     const label = memberOf(raft.configuration(), best.key)?.label;
     const reason = `this leader takes ${Math.round(ownMs)} ms to reach a majority, and node ${label} takes ${Math.ceil(best.majorityMs)} ms`;
+    const share = raft.driver.view().term === this.#last.term ? 1 : LATER_LEADER_PAUSE_SHARE;
     const doublings = nextDoublings(
       { ...this.#last, agoMs: nowMs - this.#last.atMs },
-      config?.handOverPauseMs ?? FIRST_PAUSE_MS,
+      share * (config?.handOverPauseMs ?? FIRST_PAUSE_MS),
     );
     const objection = this.#objection(fit !== undefined, doublings === undefined);
     if (objection === undefined) await this.#handOver(best.key, reason, { doublings });
