@@ -16,6 +16,23 @@ export const AUTOPILOT_MUTANTS: readonly Mutant[] = [
     node(PROMOTER, "limits, staying, 1)", "limits, [], 1)"),
   ),
   mutant("bad spread stays", node(PROMOTER, "decideSpread(state, limits) ??", "")),
+  mutant(
+    "dead voter removed although its zone is needed",
+    node(PROMOTER, "demotion && neededLearners", "false && neededLearners"),
+  ),
+  mutant(
+    "every dead voter is kept",
+    node(PROMOTER, "&& neededLearners(demotion.change, state).includes(voter.key)", ""),
+  ),
+  mutant("demoted voter stays for ever", node(PROMOTER, "demoted !== undefined &&", "false &&")),
+  mutant(
+    "demoted voter gets no time to return",
+    node(PROMOTER, "state.votersSinceMs >= limits.deadVoterAfterMs &&", ""),
+  ),
+  mutant(
+    "dead spare taken for a demoted voter",
+    node("membership/autopilot/leader-observer", "this.#spares.has(key) || isLive", "isLive"),
+  ),
   mutant("standby promoted", node(PROMOTER, "&& !isStandby(state, key)", "")),
   mutant(
     "standby founds a cluster",

@@ -6,6 +6,8 @@ import type { NodesCluster } from "../nodes/node-machine.ts";
 export const AUTOPILOT_FLOORS = {
   "zone failed": 100,
   "dead voter replaced": 5,
+  "dead voter demoted": 10,
+  "demoted voter removed": 5,
   "spread mended": 5,
   "standby joined": 10,
   "leader handed over": 20,

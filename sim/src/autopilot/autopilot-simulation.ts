@@ -10,15 +10,29 @@ import { AUTOPILOT_FLOORS } from "./autopilot-scene.ts";
 import { failZones } from "./failing-zones.ts";
 import { HAND_OVER_PAUSE_MS, limp } from "./limping-members.ts";
 
-/** Five voters and two spares, of which only one keeps the spread. Chance rarely gives that. */
-const TIGHT_ZONES = [..."abcbaac"];
+/** Layouts that chance rarely gives, by the seed modulo 8. */
+const LAYOUTS: Readonly<Record<number, Layout>> = {
+  // The only spare worsens the spread.
+  3: { zones: "abcac", hasNewcomer: true },
+  // Five voters and two spares, of which only one keeps the spread.
+  5: { zones: "abcbaac" },
+  // A spare fails together with the voter of its zone.
+  7: { zones: "abcabacc", hasNewcomer: true },
+};
+
+interface Layout {
+  readonly zones: string;
+  /** The last node starts only while the rest of its zone is away. */
+  readonly hasNewcomer?: true;
+}
 
 export async function simulateAutopilot({
   print,
   seed,
 }: SimulationRequest): Promise<SimulationResult> {
   const [dice, hasZones] = [new Dice(seed, "autopilot"), seed % 2 === 1];
-  const plans = drawPlans(dice, hasZones, seed % 8 === 5 ? TIGHT_ZONES : undefined);
+  const layout = LAYOUTS[seed % 8];
+  const plans = drawPlans(dice, hasZones, layout?.zones);
   const world = createWorld(optionsOf(seed, plans), print);
   const { machines, scheduler, suite, touched, trace } = world;
   const counters = new Counters(AUTOPILOT_FLOORS);
@@ -30,9 +44,12 @@ export async function simulateAutopilot({
       for (const process of touched) process.settle();
     }
   };
-  for (const machine of machines) scheduler.after(machine.plan.startMs, () => machine.start());
+  const newcomer = layout?.hasNewcomer && machines.at(-1);
+  for (const machine of machines)
+    if (machine !== newcomer) scheduler.after(machine.plan.startMs, () => machine.start());
   new NodesClients(world, new Dice(seed, "clients")).run();
-  await (hasZones ? failZones : limp)({ world, dice, counters, pass }).catch((thrown: unknown) =>
+  const scene = { world, dice, counters, pass };
+  await (hasZones ? failZones(scene, newcomer) : limp(scene)).catch((thrown: unknown) =>
     suite.report("No Exception", String(thrown)),
   );
   const { violation } = suite;
@@ -47,7 +64,7 @@ export async function simulateAutopilot({
   };
 }
 
-function drawPlans(dice: Dice, hasZones: boolean, zones?: readonly string[]): readonly NodePlan[] {
+function drawPlans(dice: Dice, hasZones: boolean, zones?: string): readonly NodePlan[] {
   const labels = Array.from(
     { length: zones?.length ?? (hasZones ? dice.between(5, 7) : dice.pick([3, 3, 5])) },
     (_, at) => at + 1,

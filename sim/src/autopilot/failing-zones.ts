@@ -1,30 +1,35 @@
 /** Zones fail briefly or for long, and come back. The checkers try every subset, which autopilot does not. */
-import type { MemberKey } from "@caucus/raft";
+import type { Configuration, MemberKey } from "@caucus/raft";
 import { differenceOf, isStale } from "../nodes/checkers/difference.ts";
 import type { Proposal } from "../nodes/checkers/nodes-checker.ts";
 import { leaderOf } from "../nodes/lease-trial.ts";
-import type { NodesCluster } from "../nodes/node-machine.ts";
+import type { NodeMachine, NodesCluster } from "../nodes/node-machine.ts";
 import type { AutopilotScene } from "./autopilot-scene.ts";
 
 const ZONES = ["a", "b", "c"];
 /** A member that has run for so long has caught up. */
 const SETTLED_MS = 5_000;
 
-export async function failZones(scene: AutopilotScene): Promise<void> {
+/** The `newcomer` has not started yet. If there is one, its zone is the one that fails. */
+export async function failZones(scene: AutopilotScene, newcomer?: NodeMachine): Promise<void> {
   const { counters, dice, pass, world } = scene;
+  const demoted = new Set<MemberKey>();
   world.suite.observe({
     founding: (_who, _disk, { voters }) => checkStandbys(world, voters),
-    proposing: (proposal) => checkProposal(scene, proposal),
+    proposing(proposal) {
+      if (isStale(proposal)) return;
+      checkProposal(scene, proposal);
+      checkDeadMembers(scene, proposal, demoted);
+    },
   });
   await pass(16_000);
   checkRest(world);
-  const { learners = [] } = leaderOf(world)?.process?.status.configuration ?? {};
+  const { learners, voters } = configurationOf(world);
   if (learners.some((key) => world.machineOf(key)?.plan.standby)) counters.add("standby joined");
   for (const outageMs of [3_000, 12_000]) {
-    const zone = dice.pick(ZONES);
-    const inZone = world.machines.filter(({ plan }) => plan.zone === zone);
+    const inZone = runningIn(world, newcomer?.plan.zone ?? dice.pick(ZONES));
     // If only a part of it fails, its spares can keep the spread.
-    const failed = dice.chance(0.5) ? inZone : inZone.slice(0, 1);
+    const failed = newcomer || dice.chance(0.5) ? inZone : inZone.slice(0, 1);
     counters.add("zone failed");
     for (const machine of failed) machine.crash();
     await pass(outageMs);
@@ -32,14 +37,81 @@ export async function failZones(scene: AutopilotScene): Promise<void> {
     await pass(6_000);
   }
   checkRest(world);
+  if (survives(world, voters) && !survives(world, configurationOf(world).voters))
+    world.suite.report("N276: Spread Returns", "all zones are back, but one has the majority");
+  if (newcomer !== undefined) await replaceZone(scene, newcomer, demoted);
+}
+
+/** A new member restores the spread under another leader, and the old ones return only after that. */
+async function replaceZone(
+  { dice, pass, world }: AutopilotScene,
+  newcomer: NodeMachine,
+  demoted: Set<MemberKey>,
+): Promise<void> {
+  const failed = runningIn(world, newcomer.plan.zone);
+  demoted.clear();
+  for (const machine of failed) machine.crash();
+  await pass(10_000);
+  const leader = leaderOf(world);
+  leader?.crash();
+  // If it is back at once, it may lead again, and has forgotten the demotion.
+  await pass(dice.pick([10, 2_000]));
+  leader?.start();
+  await pass(4_000);
+  newcomer.start();
+  await pass(12_000);
+  if (configurationOf(world).learners.some((key) => demoted.has(key)))
+    world.suite.report("N277: Demoted Voter Leaves", "the spread is restored, but it stays");
+  for (const machine of failed) machine.start();
+  await pass(4_000);
+  checkRest(world);
+}
+
+/** `demoted` collects the voters that have become learners while they were dead. */
+function checkDeadMembers(
+  { counters, world }: AutopilotScene,
+  proposal: Proposal,
+  demoted: Set<MemberKey>,
+): void {
+  const { change, configuration, reason, votersSinceMs } = proposal;
+  const { learnersDropped, votersDropped } = differenceOf(configuration, change);
+  for (const key of votersDropped.filter((key) => isDead(world, proposal, key))) {
+    if (!change.learners.includes(key)) continue;
+    counters.add("dead voter demoted");
+    demoted.add(key);
+    if (survives(world, change.voters))
+      world.suite.report("N276: No Needless Learner", `the spread is as good: ${reason}`);
+  }
+  for (const key of learnersDropped) {
+    counters.add("demoted voter removed");
+    if (!survives(world, change.voters) || votersSinceMs < world.options.deadVoterAfterMs)
+      world.suite.report("N277: Kept While Needed", `it has had no time to return: ${reason}`);
+    // A leader that has never heard the learner can't know whether it was a voter.
+    if (!demoted.has(key) && Number.isFinite(proposal.silenceOf(key)))
+      world.suite.report("N277: Spares Stay", `it has not lost a vote by its silence: ${reason}`);
+  }
+}
+
+function isDead(world: NodesCluster, proposal: Proposal, key: MemberKey): boolean {
+  return proposal.silenceOf(key) >= world.options.deadVoterAfterMs;
+}
+
+function runningIn(world: NodesCluster, zone: string | undefined): readonly NodeMachine[] {
+  return world.machines.filter(({ plan, process }) => plan.zone === zone && process !== undefined);
+}
+
+function configurationOf(world: NodesCluster): Configuration {
+  const configuration = leaderOf(world)?.process?.status.configuration;
+  if (configuration === undefined) throw new Error("nobody leads at rest");
+  return configuration;
 }
 
 function checkProposal({ counters, world }: AutopilotScene, proposal: Proposal): void {
   const { change, configuration, reason } = proposal;
   const { votersAdded, votersDropped } = differenceOf(configuration, change);
-  if (isStale(proposal) || votersAdded.length === 0) return;
+  if (votersAdded.length === 0) return;
   checkStandbys(world, votersAdded);
-  const isReplacement = votersDropped.some((key) => !change.learners.includes(key));
+  const isReplacement = votersDropped.some((key) => isDead(world, proposal, key));
   if (votersDropped.length > 0)
     counters.add(isReplacement ? "dead voter replaced" : "spread mended");
   if (!isReplacement) {
@@ -66,9 +138,7 @@ function checkStandbys(world: NodesCluster, voters: readonly MemberKey[]): void 
 }
 
 function checkRest(world: NodesCluster): void {
-  const configuration = leaderOf(world)?.process?.status.configuration;
-  if (configuration === undefined) throw new Error("nobody leads at rest");
-  const { learners, voters } = configuration;
+  const { learners, voters } = configurationOf(world);
   const choices = mayVote(world, [...voters, ...learners]).reduce<MemberKey[][]>(
     (all, key) => all.flatMap((some) => [some, [...some, key]]),
     [[]],

@@ -76,7 +76,7 @@ export class NodesSuite {
         this.#isPromised(key, cluster),
       ),
       judgedConfigurationNamed(as("Judged Configuration Named")),
-      oneStepAtATime(as("One Step At A Time")),
+      oneStepAtATime(as("One Step At A Time"), options.hasZones),
       settledVoters(as("Settled Voters"), options.settleMs),
       oddVoters(as("Odd Voters")),
       answeringQuorum(as("Answering Quorum"), options.reachableMs),

@@ -47,6 +47,8 @@ export interface AutopilotState {
   readonly peers: readonly PeerState[];
   /** Learners that policy and operators allow to become voters. */
   readonly candidates: ReadonlySet<MemberKey>;
+  /** N277: dead learners that have lost their vote and were kept for their zone, as far as this member knows. */
+  readonly demoted?: ReadonlySet<MemberKey>;
   readonly policy: MembershipPolicy;
   readonly placements: ReadonlyMap<MemberKey, Placement>;
   /** The state level that every new member must know. */

@@ -15,7 +15,7 @@ import { LeaderObserver } from "./leader-observer.ts";
 import { commitDecision, DecisionLog } from "./membership-changes.ts";
 import { OperatorChanges } from "./operator-changes.ts";
 import { PolicyStore } from "./policy-store.ts";
-import { decideDeadLearner, decideVoters, explainLearner } from "./promoter.ts";
+import { decideDeadLearner, decideVoters, explainKept, explainLearner } from "./promoter.ts";
 import { Spread } from "./zone-rules.ts";
 
 /** Maximum number of discovered nodes in a view. */
@@ -186,7 +186,8 @@ export class Autopilot {
     if (placement?.isStandby && raft.configuration().voters.includes(self.key))
       return "this standby still votes, until others can do without it; after a recovery, start it without --standby";
     if (seen === undefined || zonesOf(seen).size < 2) return undefined;
-    return new Spread(seen, limits.reachableMs).criticalZones().join("; ") || undefined;
+    const critical = new Spread(seen, limits.reachableMs).criticalZones();
+    return [...critical, ...explainKept(seen, limits)].join("; ") || undefined;
   }
 
   /** Why each learner does not vote; empty if this node does not lead. */

@@ -4,6 +4,7 @@ import type { NodeTransport } from "../../runtime/node-rpc.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
 import type { JoinHistory } from "./join-history.ts";
+import { neededLearners } from "./zone-rules.ts";
 
 /**
  * The log index of the first configuration. While it is in force, the members have never changed.
@@ -48,6 +49,9 @@ export class LeaderObserver {
   #watchedMs = 0;
   /** The value of `#watchedMs` when gossip last showed each member alive. */
   readonly #gossipSeenMs = new Map<MemberKey, number>();
+  /** The learners that gossip has shown alive since they became learners. */
+  #spares: ReadonlySet<MemberKey> = new Set();
+  #demoted: ReadonlySet<MemberKey> = new Set();
 
   constructor(parts: LeaderObserverParts) {
     this.#parts = parts;
@@ -89,8 +93,9 @@ export class LeaderObserver {
         hasAnswered: peer.hasAnswered,
       })),
       candidates: candidatesOf(configuration, policy, history.recentRequests()),
+      demoted: this.#demoted,
       policy,
-      placements: this.#parts.placements?.() ?? new Map(),
+      placements: this.#placements(),
       stateLevel: this.#parts.neededLevel(),
     };
   }
@@ -125,6 +130,30 @@ export class LeaderObserver {
       if (isLive && key !== undefined && members.has(key))
         this.#gossipSeenMs.set(key, this.#watchedMs);
     }
+    this.#noteLearners(configuration);
+  }
+
+  /**
+   * N277: the state does not record why a member is a learner. One that the spread needs, and that has
+   * never been alive as a learner, is taken for a demoted voter. So a member that starts later knows it too.
+   */
+  #noteLearners(configuration: Configuration): void {
+    const { learners } = configuration;
+    const isLive = (key: MemberKey): boolean => this.#gossipSeenMs.get(key) === this.#watchedMs;
+    this.#spares = new Set(learners.filter((key) => this.#spares.has(key) || isLive(key)));
+    const unseen = learners.filter((key) => !this.#spares.has(key));
+    const needed =
+      unseen.length === 0
+        ? []
+        : neededLearners(configuration, {
+            placements: this.#placements(),
+            policy: this.#parts.policy(),
+          });
+    this.#demoted = new Set(unseen.filter((key) => this.#demoted.has(key) || needed.includes(key)));
+  }
+
+  #placements(): AutopilotState["placements"] {
+    return this.#parts.placements?.() ?? new Map();
   }
 }
 

@@ -11,7 +11,7 @@ import {
 import type { AutopilotLimits } from "./autopilot-options.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
 import type { DecidedChange } from "./membership-changes.ts";
-import { decideDeadLearner, decideVoters, explainLearner } from "./promoter.ts";
+import { decideDeadLearner, decideVoters, explainKept, explainLearner } from "./promoter.ts";
 
 const LIMITS: AutopilotLimits = {
   replaceAfterMs: 10_000,
@@ -205,6 +205,75 @@ test("N240: near the limit of members, the learner that has been dead longest is
     removed(64, 1e9, (state) => automatic(silenced(state, FIVE, 2e9, 0))),
     [4],
   );
+});
+
+describe("a dead voter in a cluster with zones", () => {
+  const memberOf = (label: number): Member => memberWith(`x${label}-`, label);
+  /** Each letter is the zone of one member, whose labels count from 1. A capital one is dead. */
+  function zoned(voters: string, learners: string, demoted: number[] = []): AutopilotState {
+    const all = [...voters, ...learners].map((zone, at) => ({ zone, ...memberOf(at + 1) }));
+    const state = stateOf(all.slice(0, voters.length), all.slice(voters.length), {
+      placements: new Map(
+        all.map(({ key, zone }) => [key, { zone: zone.toLowerCase(), isStandby: false }]),
+      ),
+      demoted: new Set(demoted.map((label) => memberOf(label).key)),
+    });
+    return all
+      .filter(({ zone }) => zone < "a")
+      .reduce((before, dead) => silenced(before, dead, 1e9 - dead.label), automatic(state));
+  }
+  const removedBy = (decider: typeof decideVoters, state: AutopilotState): number[] => {
+    const { members } = decider(state, LIMITS)?.change ?? state.configuration;
+    return state.configuration.members
+      .filter((each) => !members.includes(each))
+      .map(({ label }) => label);
+  };
+
+  it("N276: stays a learner only if the spread needs it", () => {
+    for (const [voters, learners, removed] of [
+      ["abC", "a", []],
+      ["abC", "aC", []],
+      ["abcdE", "a", []],
+      // The first of two replacements has already cost the zone that the second can't cost again.
+      ["bbbcA", "bA", []],
+      ["abC", "ac", [3]],
+      ["abC", "d", [3]],
+      ["aaB", "a", [3]],
+      ["aaA", "a", [3]],
+      ["abbcA", "c", [5]],
+    ] as const) {
+      const state = zoned(voters, learners);
+      assert.equal(decide(state)?.change.voters.includes(memberOf(voters.length).key), false);
+      assert.deepEqual(removedBy(decideVoters, state), removed, `${voters} ${learners}`);
+    }
+  });
+
+  it("N276: is named while it is kept, and outlasts the limit of members", () => {
+    const state = zoned("aba", "C", [4]);
+    const why = /^node 4 is a learner: it does not answer, .* the voters need zone c\./;
+    assert.match(explainLearner(state, LIMITS, memberOf(4)), why);
+    assert.match(explainKept(state, LIMITS).join(), why);
+    assert.deepEqual(explainKept(zoned("abc", "C"), LIMITS), []);
+    assert.deepEqual(removedBy(decideDeadLearner, zoned("aba", `C${"a".repeat(60)}`)), []);
+    assert.deepEqual(removedBy(decideDeadLearner, zoned("aba", "C".repeat(61), [4])), [5]);
+  });
+
+  it("N277: is removed once other members have restored the spread for long enough", () => {
+    const restored = zoned("abc", "CC", [5]);
+    const removed = (state: AutopilotState): number[] => removedBy(decideDeadLearner, state);
+    assert.deepEqual(removed(restored), [5]);
+    assert.deepEqual(removed(zoned("abd", "C", [4])), [4]);
+    for (const [why, state] of Object.entries({
+      "a spare": zoned("abc", "C"),
+      "not restored": zoned("aba", "C", [4]),
+      "it can't restore the spread alone": zoned("aaa", "C", [4]),
+      "its successor is silent": silenced(restored, memberOf(3), 5_000),
+      "it may be starting": { ...restored, votersSinceMs: DEAD_MS - 1 },
+      "it is back": silenced(restored, memberOf(5), 1e9, 0),
+      "an operator manages it": automatic(restored, [5]),
+    }))
+      assert.deepEqual(removed(state), [], why);
+  });
 });
 
 test("N272: a voter that has become a standby gives up its vote, unless the cluster needs it", () => {

@@ -5,7 +5,7 @@
  *
  * N10: a learner with the label of a silent voter replaces it.
  * N33: a voter that neither gossip nor Raft has heard from for a long time is replaced by a spare
- * learner.
+ * learner. N276: it stays a learner while the spread over zones needs it.
  * N271, N272: a voter that has become a standby, or whose zone has too many, makes way for a spare.
  * N11: otherwise, the number of voters grows 1 → 3 → 5.
  * N34: voters change only while quorums of both the old and the new voters are responding.
@@ -29,7 +29,7 @@ import {
   dropLearner,
   promote,
 } from "./membership-changes.ts";
-import { Spread } from "./zone-rules.ts";
+import { neededLearners, Spread } from "./zone-rules.ts";
 
 /** Autopilot adds no voters beyond this number, but an operator may. */
 const VOTERS_MAX = 5;
@@ -50,7 +50,7 @@ export function decideVoters(
   );
 }
 
-/** N240: if membership is automatic and nearly at its limit, removes the learner that has been dead longest. */
+/** If membership is automatic, removes a dead learner: a demoted voter, or any if the cluster is nearly full. */
 export function decideDeadLearner(
   state: AutopilotState,
   limits: AutopilotLimits,
@@ -58,17 +58,54 @@ export function decideDeadLearner(
   const { configuration, configurationIndex, policy } = state;
   const { learners, members } = configuration;
   if (!policy.automatic || !state.isSettled || isJoint(configuration)) return undefined;
-  const keptMs = Math.max(limits.deadVoterAfterMs, deadKeptMs([members.length, MEMBERS_MAX]));
-  const [dead] = members
+  const kept = keptLearners(state, limits);
+  const dead = members
     .filter(({ key, label }) => learners.includes(key) && !policy.paused.includes(label))
-    .filter(({ key }) => unseenMs(state, key) > keptMs)
+    .filter(({ key }) => unseenMs(state, key) > limits.deadVoterAfterMs && !kept.includes(key))
     .sort((a, b) => unseenMs(state, b.key) - unseenMs(state, a.key));
-  if (dead === undefined) return undefined;
-  return {
-    change: dropLearner(configuration, configurationIndex, dead.key),
-    summary: `${describeMember(dead)} is removed`,
-    reason: `the cluster has ${members.length} of at most ${MEMBERS_MAX} members, and neither gossip nor Raft has heard from this learner for ${Math.round(unseenMs(state, dead.key))} ms`,
-  };
+  const removal = (member: Member, why: string): DecidedChange => ({
+    change: dropLearner(configuration, configurationIndex, member.key),
+    summary: `${describeMember(member)} is removed`,
+    reason: `${why}, and neither gossip nor Raft has heard from this learner for ${Math.round(unseenMs(state, member.key))} ms`,
+  });
+  // N277: the members of a zone return one by one, so the first must not cost the others their membership.
+  const demoted = dead.find(({ key }) => state.demoted?.has(key));
+  if (
+    demoted !== undefined &&
+    state.votersSinceMs >= limits.deadVoterAfterMs &&
+    new Spread(state, limits.reachableMs).criticalZones().length === 0
+  )
+    return removal(demoted, "other members have restored the spread over zones");
+  // N240: near the limit of members, the learner that has been dead longest goes.
+  const [longest] = dead;
+  if (longest && unseenMs(state, longest.key) > deadKeptMs([members.length, MEMBERS_MAX]))
+    return removal(longest, `the cluster has ${members.length} of at most ${MEMBERS_MAX} members`);
+  return undefined;
+}
+
+/** Sentences about the dead learners that are kept for their zones. */
+export function explainKept(state: AutopilotState, limits: AutopilotLimits): readonly string[] {
+  return keptLearners(state, limits).map(
+    (key) => `node ${labelOf(state, key)} is a learner: ${whyKept(state, key)}`,
+  );
+}
+
+function whyKept({ placements }: AutopilotState, key: MemberKey): string {
+  const zone = placements.get(key)?.zone;
+  const needed = zone ? `zone ${zone}` : "a member without a zone";
+  return `it does not answer, and is kept because the voters need ${needed}. Start it or another member there, since no state level can rise without it`;
+}
+
+/**
+ * N276: the dead learners that the spread needs, demoted voters first. There are few of them, so that a
+ * zone whose members come and go can't fill the cluster and lock its next member out.
+ */
+function keptLearners(state: AutopilotState, limits: AutopilotLimits): readonly MemberKey[] {
+  const isDemoted = (key: MemberKey): number => Number(state.demoted?.has(key) === true);
+  return neededLearners(state.configuration, state)
+    .filter((key) => unseenMs(state, key) >= limits.deadVoterAfterMs)
+    .sort((a, b) => isDemoted(b) - isDemoted(a) || unseenMs(state, a) - unseenMs(state, b))
+    .slice(0, VOTERS_MAX);
 }
 
 /** Why a learner does not vote, as a sentence. */
@@ -88,6 +125,8 @@ export function explainLearner(
       ? `${name}: an operator made it one, and autopilot leaves it alone until it is readmitted`
       : `${name}: automatic membership is off, and it was not told to join; promote it with caucus cluster promote ${member.label}`;
   }
+  if (keptLearners(state, limits).includes(member.key))
+    return `${name}: ${whyKept(state, member.key)}`;
   if (silentMs(state, member.key) >= limits.reachableMs) return `${name}: it does not answer`;
   if (!isReady(state, limits, member.key)) return `${name}: it has not yet caught up with the log`;
   if (replaced !== undefined) {
@@ -151,6 +190,9 @@ function decideDeadVoter(
     const reason =
       `neither gossip nor Raft has heard from node ${voter.label} for ` +
       `${Math.round(unseenMs(state, voter.key))} ms`;
+    // A removed key can never return, and the voter's zone may be all that has failed.
+    const demotion = decideDemotion(state, limits, voter.key, [spare.key], reason);
+    if (demotion && neededLearners(demotion.change, state).includes(voter.key)) return demotion;
     const swap = decideSwap(state, limits, spare, voter, reason);
     if (swap !== undefined) return swap;
   }

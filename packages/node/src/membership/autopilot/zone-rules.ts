@@ -2,10 +2,47 @@
  * How voters are spread over zones. Pure. All members without a zone count as one zone, so in a cluster
  * without zones every choice is as good as any other.
  */
-import type { MemberKey } from "@caucus/raft";
+import type { Configuration, MemberKey } from "@caucus/raft";
 import { type AutopilotState, answersNow } from "./autopilot-state.ts";
 
 type Keys = readonly MemberKey[];
+
+/**
+ * N276: the learners that the spread needs, whether they answer or not. With learners in place of some
+ * voters, the cluster would survive the loss of one more zone, and the zones of these have too few voters.
+ */
+export function neededLearners(
+  { learners, members, voters }: Pick<Configuration, "learners" | "members" | "voters">,
+  { placements, policy }: Pick<AutopilotState, "placements" | "policy">,
+): Keys {
+  const zoneOf = (key: MemberKey): string => placements.get(key)?.zone ?? "";
+  const countIn = (zone: string, keys: Keys): number =>
+    keys.filter((key) => zoneOf(key) === zone).length;
+  const paused = members.filter(({ label }) => policy.paused.includes(label));
+  const eligible = learners.filter(
+    (key) => !placements.get(key)?.isStandby && !paused.some((member) => member.key === key),
+  );
+  // The first member of each zone, then the second of each, and so on, give the best spread.
+  const best = [...voters, ...eligible]
+    .map((key, at, all) => ({ zone: zoneOf(key), rank: countIn(zoneOf(key), all.slice(0, at)) }))
+    .sort((a, b) => a.rank - b.rank)
+    .slice(0, voters.length)
+    .map(({ zone }) => zone);
+  if (toleranceOf(best, voters.length) <= toleranceOf(voters.map(zoneOf), voters.length)) return [];
+  const most = Math.max(...voters.map((key) => countIn(zoneOf(key), voters)));
+  return eligible.filter((key) => most - countIn(zoneOf(key), voters) >= 2);
+}
+
+/** How many zones may fail, whichever they are, before the voters in `zones` are no majority of `voterCount`. */
+function toleranceOf(zones: readonly string[], voterCount: number): number {
+  const counts = [...new Set(zones)].map((zone) => zones.filter((each) => each === zone).length);
+  let [left, lost] = [zones.length, 0];
+  for (const count of counts.sort((a, b) => b - a)) {
+    left -= count;
+    if (2 * left > voterCount) lost++;
+  }
+  return lost;
+}
 
 export class Spread {
   readonly #state: AutopilotState;
@@ -84,15 +121,9 @@ export class Spread {
       });
   }
 
-  /** How many zones may fail, whichever they are, before the voters that count are no majority. */
   #tolerance(voters: Keys, counts: (key: MemberKey) => boolean): number {
-    const counted = voters.filter(counts);
-    let [left, lost] = [counted.length, 0];
-    for (const [, count] of this.#byZone(counted)) {
-      left -= count;
-      if (2 * left > voters.length) lost++;
-    }
-    return lost;
+    const zones = voters.filter(counts).map((key) => this.zoneOf(key));
+    return toleranceOf(zones, voters.length);
   }
 
   /** The largest comes first. */
