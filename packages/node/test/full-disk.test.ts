@@ -91,6 +91,37 @@ test("the disks of a cluster fill up one after another", async (t) => {
   });
 });
 
+for (const [freeReserves, valueBytes, isKept] of [
+  [0.7, 1_000, true],
+  [0.4, 100, true],
+  [0.4, 1_000, false],
+] as const) {
+  test(`K152: with ${freeReserves} reserves free, the expiry of nine values of ${valueBytes} bytes ${isKept ? "keeps" : "compacts"} the history`, async () => {
+    await withNodes(1, async ([node]) => {
+      const space = spaceIn(() => "ok", Math.floor(freeReserves * 2 ** 24));
+      await node.start({ bootstrap: true }, Object.assign(node.disk.open(), { space }));
+      await isReady(node);
+      const { service } = node;
+      const [lease, value] = [7n, new Uint8Array(valueBytes)];
+      const success = [..."abcdefghi"].map((name) => ({
+        kind: "put" as const,
+        key: new TextEncoder().encode(name),
+        value,
+        lease,
+        returnPrevious: false,
+      }));
+      const { revision } = await eventually("the keys are put in time", async () => {
+        await service.write({ kind: "grant-lease", lease, ttlMs: 1_000 });
+        return (await service.write({ kind: "transact", conditions: [], success, failure: [] }))
+          .result;
+      });
+      await eventually("the expiry", async () => (await get(node, "a")) === undefined);
+      const compacting = service.write({ kind: "compact", revision });
+      await (isKept ? compacting : assert.rejects(compacting, { code: "compacted" }));
+    });
+  });
+}
+
 for (const stateLevel of [11, 12]) {
   test(`K152, K153: at level ${stateLevel}, deletions go by the space of a majority`, async () => {
     await withNodes(3, async (nodes) => {

@@ -57,16 +57,24 @@ export function ordersFor(disks: ClusterDisks, key: MemberKey, refusingFrom: Log
 const PLENTY_BYTES: number = 16 * 2 ** 30;
 
 /**
+ * The shares of the free space that copies may always take, since the history must not give way for
+ * a few bytes. Under half a reserve, the share is tiny, or many such deletions would fill the disk.
+ */
+const COPIES_SHARE = 1 / 16;
+const LAST_COPIES_SHARE = 1 / 1_024;
+
+/**
  * What deletions may take of one disk, on top of the `spentBytes` that the reading already shows.
- * Copies of values leave one reserve untouched, because the engine needs it to free them again.
+ * Large copies of values leave one reserve untouched, because the engine needs it to free them again.
  */
 export function limitsOfDisk(reading: DiskReading | undefined, spentBytes: number): SpaceLimits {
   if (reading === undefined) return {};
   const { free, reserveBytes, reserveTargetBytes } = reading;
   const spareBytes = Math.max(0, free.bytes + reserveBytes - reserveTargetBytes);
   if (spareBytes >= PLENTY_BYTES) return {};
+  const share = free.bytes > reserveTargetBytes / 2 ? COPIES_SHARE : LAST_COPIES_SHARE;
   return {
-    copyingBytesMax: spentBytes + Math.floor(spareBytes),
+    copyingBytesMax: spentBytes + Math.floor(Math.max(spareBytes, share * free.bytes)),
     compactingBytesMax: spentBytes + Math.floor(free.bytes),
   };
 }
