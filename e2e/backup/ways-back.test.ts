@@ -107,10 +107,10 @@ test("N262 N263: a failing command fails the backups; an empty cluster beside th
     await eventually("a failure", async () => /code 1/.test((await client.backupStatus()).error));
     assert.match(await doctor(), /^15 .*scheduled backups fail/s);
     const { file } = await client.backupStatus();
-    const name = basename(file);
-    await eventually("the good backup stays", () =>
-      assert.deepEqual(readdirSync(backups), [name, name.replace(/-\d+T.*/, ".unsent")]),
-    );
+    await eventually("the good backup stays beside the newest", () => {
+      const [good, ...others] = readdirSync(backups);
+      assert.deepEqual([good, others.length], [basename(file), 1]);
+    });
 
     await node.kill("SIGTERM");
     rmSync(outage);

@@ -40,13 +40,13 @@ export const BACKUP_SCHEMA: OptionSchema<BackupFlags> = {
   ),
   backupKeep: declared(
     { default: KEEP, max: 10_000, unit: "files" },
-    "How many backups of this cluster stay in the directory. Older ones are deleted after a good one, except the last of the state level before.",
+    "How many backups of this cluster stay in the directory. Older ones are deleted once a new one is saved, except the last of the state level before, and the last for which --backup-command has succeeded.",
   ),
   backupCommand: {
     type: "text",
     placeholder: "COMMAND",
     defaultText: "none",
-    doc: "Runs in /bin/sh after each scheduled backup, whose path is in $BACKUP_FILE, to encrypt or upload it. If the command fails, so does the backup.",
+    doc: "Runs in /bin/sh after each scheduled backup, whose path is in $BACKUP_FILE, to encrypt or upload it. If it fails, the backups count as failing, but keep their files and their schedule, and it is repeated each minute.",
   },
   backupCommandTimeoutMs: declared(
     { default: COMMAND_TIMEOUT_MS, max: 3_600_000, unit: "ms" },

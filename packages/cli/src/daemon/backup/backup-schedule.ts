@@ -16,18 +16,23 @@ import {
 } from "@caucus/node";
 import { readOrigins } from "@caucus/node/internal";
 import { systemCode } from "../../framework/command/exit-codes.ts";
-import type { BackupSettings } from "../../options/backup-schema.ts";
+import type { BackupCommand, BackupSettings } from "../../options/backup-schema.ts";
 import { runBackupCommand } from "./backup-command.ts";
 import { saveBackup } from "./backup-file.ts";
 import {
   abandonedFile,
   backupName,
   isBackupDue,
+  isCommandDue,
   isProofDue,
+  isRecent,
   previousFile,
   type ScheduleView,
+  SEND,
   surplusFiles,
+  unsentFiles,
 } from "./schedule-rules.ts";
+import { renameUnsentFiles, type Sending, sendBackups } from "./unsent-backups.ts";
 
 const LOOK_EVERY_MS = 250;
 const LIST_EVERY_MS = 60_000;
@@ -64,6 +69,7 @@ export class BackupSchedule {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
+    await renameUnsentFiles(this.#settings.directory, this.#logger);
     while (!signal.aborted) {
       await this.#look().catch((thrown) => {
         this.#logger.debug(
@@ -93,7 +99,20 @@ export class BackupSchedule {
       );
       if (isOwn)
         await this.#record(`save a backup in ${this.#settings.directory}`, this.#save(view));
-    }
+    } else if (isCommandDue(backups.status(), view)) await this.#repeatCommand(view);
+  }
+
+  async #repeatCommand(view: ScheduleView): Promise<void> {
+    const { access, backups } = this.#node;
+    const { command, directory } = this.#settings;
+    await access.catchUp();
+    const status = backups.status();
+    if (command === undefined || !isCommandDue(status, view)) return;
+    await this.#record(
+      `save a backup in ${directory}`,
+      this.#send(command, status),
+      ({ attemptedAtMs }) => attemptedAtMs === status.attemptedAtMs,
+    );
   }
 
   /** After the loss of all disks, a cluster starts empty and ready. Only its backups show the loss. */
@@ -116,20 +135,31 @@ export class BackupSchedule {
     this.#warning = warning;
   }
 
-  async #record(task: string, work: Promise<Partial<BackupStatus>>): Promise<void> {
+  /** The outcome is dropped unless `isCurrent`, which keeps it from passing for that of a later attempt. */
+  async #record(
+    task: string,
+    work: Promise<Partial<BackupStatus>>,
+    isCurrent: (status: BackupStatus) => boolean = () => true,
+  ): Promise<void> {
     const outcome = await work.catch((thrown) =>
       withDenial(CaucusError.from(thrown).message, thrown),
     );
     if (this.#stopping.signal.aborted) return;
     const change = typeof outcome === "string" ? this.#failure(`${task}: ${outcome}`) : outcome;
-    await this.#node.backups.changeStatus(({ failures }) =>
-      change.error ? { ...change, failures: failures + 1 } : change,
-    );
+    await this.#node.backups.changeStatus((status) => {
+      if (!isCurrent(status)) return undefined;
+      return change.error ? { ...change, failures: status.failures + 1 } : change;
+    });
   }
 
-  async #save({ label, nowMs }: ScheduleView): Promise<Partial<BackupStatus>> {
-    const { directory, keep } = this.#settings;
+  async #save(view: ScheduleView): Promise<Partial<BackupStatus>> {
+    const { label, nowMs } = view;
+    const attempt = { attemptedAtMs: nowMs, attemptedBy: label };
+    const { command, directory } = this.#settings;
     await makeDirectory(directory);
+    // Another member may fail each minute. A new file for each of its failures would push out the old ones.
+    if (command && (await this.#unsent()).some((name) => isRecent(name, view)))
+      return await this.#send(command, attempt);
     const backup = await this.#node.backups.open();
     const file = join(directory, backupName(backup.manifest));
     const { bytes, notCompared, revision } = await saveBackup(
@@ -138,37 +168,57 @@ export class BackupSchedule {
       this.#stopping.signal,
     ).finally(backup.close);
     this.#logger.info("saved a backup", { file, bytes, notCompared });
-    await this.#runCommand(file, backup.manifest);
-    const saved = { succeededAtMs: nowMs, label, file, revision, bytes };
+    const saved = command
+      ? await this.#send(command, attempt, basename(file))
+      : { succeededAtMs: nowMs, label, file, revision, bytes, error: "" };
+    // While the command fails, the status still names an older file.
+    const good = basename(saved.file ?? this.#node.backups.status().file);
     const damage = await this.#setDamagedAside(backup.manifest);
-    let hasWayBack = false;
-    for (const name of surplusFiles(await readdir(directory), backup.manifest, keep)) {
-      if (!hasWayBack && (await this.#isOfEarlierLevel(name, backup.manifest))) {
-        hasWayBack = true;
-        continue;
-      }
-      await rm(join(directory, name), { force: true }).catch((error: Error) => {
-        this.#logger.warn(withDenial(`an old backup can't be deleted: ${error.message}`, error));
-      });
-    }
-    return { ...saved, ...(damage === undefined ? { error: "" } : this.#failure(damage)) };
+    await this.#deleteSurplus(backup.manifest, good);
+    return damage === undefined ? saved : { ...saved, ...this.#failure(damage) };
   }
 
-  /**
-   * A failed attempt is repeated each minute. Its file replaces that of the failure before, so that an
-   * outage of the command neither fills the disk nor pushes out older backups.
-   */
-  async #runCommand(file: string, { cluster }: BackupManifest): Promise<void> {
-    const { command, directory } = this.#settings;
-    const unsent = join(directory, `caucus-${cluster}.unsent`);
-    try {
-      if (command) await runBackupCommand(command, file, this.#logger, this.#stopping.signal);
-    } catch (thrown) {
-      // The command may have removed the file, and its own failure says more.
-      await rename(file, unsent).catch(() => {});
-      throw thrown;
+  async #deleteSurplus(newest: BackupManifest, good: string): Promise<void> {
+    const { directory, keep } = this.#settings;
+    let hasWayBack = false;
+    for (const name of surplusFiles(await readdir(directory), newest, keep)) {
+      try {
+        if (!hasWayBack && (await this.#isOfEarlierLevel(name, newest))) hasWayBack = true;
+        else if (name !== good) await rm(join(directory, name), { force: true });
+      } catch (thrown) {
+        const { message } = CaucusError.from(thrown);
+        this.#logger.warn(withDenial(`the old backup ${name} stays: ${message}`, thrown));
+      }
     }
-    await rm(unsent, { force: true });
+  }
+
+  /** Runs the command on the backups that wait for it. `newest` has just been saved. */
+  async #send(
+    command: BackupCommand,
+    attempt: Sending["attempt"],
+    newest?: string,
+  ): Promise<Partial<BackupStatus>> {
+    const { backups } = this.#node;
+    const { directory } = this.#settings;
+    const older = await this.#unsent();
+    const names = newest === undefined ? older : [...older.filter((one) => one !== newest), newest];
+    if (names.length === 0) throw new Error("the file that waited for --backup-command has gone");
+    const { failure, sent } = await sendBackups({
+      directory,
+      names,
+      attempt,
+      canSkip: newest !== undefined,
+      run: (file) => runBackupCommand(command, file, this.#logger, this.#stopping.signal),
+      isSuperseded: () => backups.status().attemptedAtMs > attempt.attemptedAtMs,
+    });
+    this.#stopping.signal.throwIfAborted();
+    return failure === undefined ? sent : { ...sent, ...this.#failure(`${SEND} ${failure}`) };
+  }
+
+  async #unsent(): Promise<readonly string[]> {
+    const { backups, service } = this.#node;
+    const names = await readdir(this.#settings.directory);
+    return unsentFiles(names, service.status().cluster ?? "", basename(backups.status().file));
   }
 
   /** N261: only such a backup leads back to the version before an upgrade. */
@@ -177,8 +227,8 @@ export class BackupSchedule {
     return await readManifest(createReadStream(join(this.#settings.directory, name))).then(
       ({ stateLevel }) => stateLevel < newest.stateLevel,
       (thrown: unknown) => {
-        // A passing failure, such as a lack of file descriptors, must not cost that backup.
-        if (!/^(|EACCES|EIO|EISDIR|ENOENT)$/.test(systemCode(thrown) ?? "")) throw thrown;
+        // A passing failure, such as a read error or a wrong owner, must not cost that backup.
+        if ((systemCode(thrown) ?? "ENOENT") !== "ENOENT") throw thrown;
         return false;
       },
     );

@@ -5,6 +5,7 @@ import {
   abandonedFile,
   backupName,
   isBackupDue,
+  isCommandDue,
   isProofDue,
   surplusFiles,
 } from "./schedule-rules.ts";
@@ -35,6 +36,31 @@ test("the same member goes on, others step in, and after a failure they come fir
   }
   assert.ok(isBackupDue(NO_BACKUPS, view(1, 0)));
   assert.ok(isBackupDue(SAVED, view(1, -DAY_MS)), "a date in the future holds nothing up");
+});
+
+test("N262: after a failed command, one other member tries once, and then the schedule holds", () => {
+  const unsent = { ...FAILED, error: "node 1 could not send a file: code 1" };
+  const first = { ...unsent, succeededAtMs: THEN_MS - DAY_MS };
+  const command = { timeoutMs: 600_000 };
+  for (const [status, label, dueMs] of [
+    [first, 1, DAY_MS],
+    [first, 2, 62_000],
+    [{ ...first, label: 2 }, 2, DAY_MS + 602_000],
+    [{ ...first, succeededAtMs: THEN_MS - 2 * DAY_MS }, 2, DAY_MS + 602_000],
+    [{ ...first, succeededAtMs: 0, label: 0 }, 2, DAY_MS + 602_000],
+  ] as const) {
+    const due = [dueMs - 1, dueMs].map((ms) =>
+      isBackupDue(status, { ...view(label, ms), command }),
+    );
+    assert.deepEqual(due, [false, true], `${dueMs}`);
+  }
+  assert.ok(isBackupDue(first, view(1, 62_000)), "the command was taken away");
+  const repeats = [view(1, 59_999), view(1, 60_000), view(2, 60_000)];
+  assert.deepEqual(
+    repeats.map((at) => isCommandDue(first, at)),
+    [false, true, false],
+  );
+  assert.ok(!isCommandDue(FAILED, view(1, 60_000)));
 });
 
 test("the member that has the newest backup reads it back each week", () => {
