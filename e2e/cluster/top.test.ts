@@ -91,6 +91,10 @@ test("H241, H242: among 50 quiet clients, the runbook finds the busy and the lar
   assert.match(await caucus("throttle set token:fillre --rate 1"), /Is it spelled right/);
   await caucus(`throttle set consul:${AccessorID} --rate 1`);
   assert.match(await caucus("throttle list"), new RegExp(`consul:${AccessorID} +1\n`));
+  await eventually("top names it", async () =>
+    assert.match(await caucus("top"), new RegExp(`consul:${AccessorID} is throttled to 1 calls/s`)),
+  );
+  assert.match(await caucus("doctor"), /^warning +throttles +2 callers are throttled\n.*list/m);
   await eventually("it is slowed", async () =>
     assert.match(await burst(hit), /has throttled consul:/),
   );
@@ -209,4 +213,5 @@ test("H241: top counts every API, and a throttled address keeps its leases and c
   socket.send(JSON.stringify({ kind: "renew", leases: [id] }));
   await eventually("the socket renews", () => /has throttled.*"renewed"/.test(heard.join()));
   assert.equal(await caucus("throttle delete address:127.0.0.1"), "CALLER  CALLS/S\n");
+  assert.doesNotMatch(await caucus("doctor"), /throttled/);
 });

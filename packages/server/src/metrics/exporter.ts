@@ -56,6 +56,11 @@ export class Exporter {
       declareRaftSeries(registry, status);
       declareKvSeries(registry, status);
       this.series("caucus_kv").table("keys", "gauge", "Keys that exist.", keyCounter(service));
+      this.series("caucus").gauge(
+        "throttled_callers",
+        "Callers that an operator has throttled.",
+        () => service.throttles?.().length ?? 0,
+      );
     }
     if (metrics !== undefined) {
       const committed = declareRaftCounts(registry, () => metrics.counts());

@@ -1,5 +1,6 @@
 /** `caucus top` and `caucus kv usage`. */
-import type { TopView, TrafficView, UsageView } from "@caucus/client";
+import { printable } from "@caucus/base";
+import type { ThrottleView, TopView, TrafficView, UsageView } from "@caucus/client";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
@@ -12,6 +13,10 @@ interface RowFlags extends ClientFlags {
 
 const SORTS = ["calls", "received", "sent", "time", "errors", "watches"] as const;
 const LIMIT = { type: "integer", max: 100, doc: "The most rows in a table." } as const;
+
+/** The list of throttles needs a leader, and `top` must not wait long for one. */
+const THROTTLES_TIMEOUT_MS = 2_000;
+const NAMED_THROTTLES_MAX = 10;
 
 export const TOP_COMMAND: CliCommand = defineCommand<
   RowFlags & { readonly sort: (typeof SORTS)[number] }
@@ -29,13 +34,20 @@ export const TOP_COMMAND: CliCommand = defineCommand<
   },
   async run(flags, context) {
     const { depth, limit, sort } = flags;
-    const top = await clientOf(flags).top({ depth, limit, sort });
-    print(context, flags, top, topText(top));
+    const client = clientOf(flags);
+    const [top, throttles] = await Promise.all([
+      client.top({ depth, limit, sort }),
+      flags.json ? [] : client.listThrottles({ timeoutMs: THROTTLES_TIMEOUT_MS }).catch(() => []),
+    ]);
+    print(context, flags, top, topText(top, throttles));
     return "ok";
   },
 });
 
-function topText({ callers, isFiltered, missing, prefixes, total }: TopView): string {
+function topText(
+  { callers, isFiltered, missing, prefixes, total }: TopView,
+  throttles: readonly ThrottleView[],
+): string {
   const columns = ["CALLS/S", "RECEIVED/S", "SENT/S", "TIME/S", "ERRORS/S", "WATCHES"];
   const cells = (name: string, row: TrafficView): string[] => [
     name,
@@ -56,6 +68,10 @@ function topText({ callers, isFiltered, missing, prefixes, total }: TopView): st
   ]);
   const notes = missing.map(({ id, reason }) => `Node ${id} is not included: ${reason}.`);
   if (isFiltered) notes.push("Prefixes that you may not read are hidden.");
+  for (const { caller, callsPerSecond } of throttles.slice(0, NAMED_THROTTLES_MAX))
+    notes.push(`${printable(caller)} is throttled to ${callsPerSecond} calls/s at each member.`);
+  if (throttles.length > NAMED_THROTTLES_MAX)
+    notes.push(`caucus throttle list shows all ${throttles.length} throttles.`);
   return [table, "", "Rates are averages of the last 10 to 20 seconds.", ...notes].join("\n");
 }
 

@@ -45,6 +45,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     certificates: each(checkCertificates),
     credentials: checkCredentials(survey),
     clients: each(checkClients),
+    throttles: checkThrottles(survey),
     clock: each(checkClock),
     fsync: each(checkFsync),
     "disk-space": each(checkSpace),
@@ -146,6 +147,20 @@ function checkSettings({ nodes }: Survey): Verdict[] {
   return compared.length > 1
     ? [ok(`${compared.length} members have the same security settings`)]
     : [];
+}
+
+/** Metrics tell only their number, because the role monitor may not see the names of callers. */
+function checkThrottles({ nodes }: Survey): Verdict[] {
+  const [count = 0] = nodes
+    .toSorted((a, b) => b.view.appliedIndex - a.view.appliedIndex)
+    .flatMap(({ metrics }) => metrics.value("caucus_throttled_callers") ?? []);
+  if (count === 0) return [];
+  return [
+    warning(
+      `${count === 1 ? "1 caller is" : `${count} callers are`} throttled`,
+      '"caucus throttle list" names them; once the trouble is over, run "caucus throttle delete CALLER"',
+    ),
+  ];
 }
 
 /** The outcome of backups is replicated, so the member that has applied most knows best. */

@@ -21,7 +21,7 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
   otherWords: ["diagnose"],
   summary: "looks for faults in a running cluster or a data directory, and gives advice",
   about: [
-    "Checks every member of a running cluster: identity, health, versions, security settings, certificates, credentials in use that expire soon, the clients that it has refused lately, clocks, fsync latency, disk space, open files, tables that are nearly full, the age of the last backup, and what a restart of each node would risk. It also checks the agents that --endpoint names. It needs no leader, and changes nothing.",
+    "Checks every member of a running cluster: identity, health, versions, security settings, certificates, credentials in use that expire soon, the clients that it has refused lately, throttles, clocks, fsync latency, disk space, open files, tables that are nearly full, the age of the last backup, and what a restart of each node would risk. It also checks the agents that --endpoint names. It needs no leader, and changes nothing.",
     "With --data-dir, it checks that directory instead: whether a node would start from it, whether all data can be read, and its disk. The node can't start meanwhile.",
     "Exits with 15 if it finds a problem.",
   ],
