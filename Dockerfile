@@ -37,6 +37,7 @@ EXPOSE 10000/tcp 10000/udp 2379/tcp
 # Not /readyz: some engines kill an unhealthy container, which doesn't help a node that waits for others.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
   CMD ["node", "-e", "http.get('http://127.0.0.1:10100/livez', (answer) => process.exit(answer.statusCode === 200 ? 0 : 1))"]
-# The node is process 1. It handles SIGTERM itself, and leaves no orphans to reap.
+# The node is process 1. It handles SIGTERM itself. Only a --backup-command can leave orphans, which need
+# an init process: see docs/reference/hosting.md.
 ENTRYPOINT ["caucus"]
 CMD ["node"]
