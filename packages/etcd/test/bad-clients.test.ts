@@ -53,6 +53,7 @@ const BROKEN: readonly (readonly [method: string, body: Buffer, status: RegExp])
   ["/nope.S/Get", frame(KEY_A), /^\(12\) unknown service nope.S$/],
   ["/etcdserverpb.Cluster/MemberAdd", frame(KEY_A), /^\(12\) caucus: .*caucus node --join/],
   ["/etcdserverpb.Cluster/MemberAdd", frame(KEY_A), /^\(12\) caucus: .*--join/],
+  ["/etcdserverpb.Maintenance/Downgrade", frame(KEY_A), /^\(12\) .*--hold-state-level.*a backup/],
   ["/etcdserverpb.Auth/AuthEnable", frame(KEY_A), /^\(9\) caucus: .*--secret-file/],
 ];
 

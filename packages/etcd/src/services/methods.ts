@@ -34,7 +34,7 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /\.Maintenance\/Downgrade$|^maintenance\/downgrade$/,
-    "to go back to an older version of Caucus, restore a backup that it has made",
+    "to go back to the previous version of Caucus, start it on the same directories while the state level is one that it knows, which --hold-state-level ensures; otherwise restore a backup that it has made",
   ],
 ];
 
