@@ -212,7 +212,9 @@ export class BackupSchedule {
       isSuperseded: () => backups.status().attemptedAtMs > attempt.attemptedAtMs,
     });
     this.#stopping.signal.throwIfAborted();
-    return failure === undefined ? sent : { ...sent, ...this.#failure(`${SEND} ${failure}`) };
+    if (failure === undefined) return sent;
+    const what = `${SEND} ${failure}. Backups are still saved in ${directory}`;
+    return { ...sent, ...this.#failure(what) };
   }
 
   async #unsent(): Promise<readonly string[]> {
