@@ -24,6 +24,10 @@ export const AUTOPILOT_MUTANTS: readonly Mutant[] = [
     "every dead voter is kept",
     node(PROMOTER, "&& neededLearners(demotion.change, state).includes(voter.key)", ""),
   ),
+  mutant(
+    "voters outgrow a zone that is away",
+    node("membership/autopilot/zone-rules", "after.length > voters.length", "false"),
+  ),
   mutant("demoted voter stays for ever", node(PROMOTER, "demoted !== undefined &&", "false &&")),
   mutant(
     "demoted voter gets no time to return",

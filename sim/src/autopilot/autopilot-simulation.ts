@@ -10,14 +10,19 @@ import { AUTOPILOT_FLOORS } from "./autopilot-scene.ts";
 import { failZones } from "./failing-zones.ts";
 import { HAND_OVER_PAUSE_MS, limp } from "./limping-members.ts";
 
-/** Layouts that chance rarely gives, by the seed modulo 8. */
+/** Five voters and two spares, of which only one keeps the spread. */
+const TIGHT_LAYOUT: Layout = { zones: "abcbaac" };
+
+/** Layouts that chance rarely gives, by the seed modulo 16. */
 const LAYOUTS: Readonly<Record<number, Layout>> = {
   // The only spare worsens the spread.
   3: { zones: "abcac", hasNewcomer: true },
-  // Five voters and two spares, of which only one keeps the spread.
-  5: { zones: "abcbaac" },
+  5: TIGHT_LAYOUT,
   // A spare fails together with the voter of its zone.
   7: { zones: "abcabacc", hasNewcomer: true },
+  // Two spares are left when the third has replaced a voter, and could make five voters.
+  11: { zones: "abcaaac", hasNewcomer: true },
+  13: TIGHT_LAYOUT,
 };
 
 interface Layout {
@@ -31,7 +36,7 @@ export async function simulateAutopilot({
   seed,
 }: SimulationRequest): Promise<SimulationResult> {
   const [dice, hasZones] = [new Dice(seed, "autopilot"), seed % 2 === 1];
-  const layout = LAYOUTS[seed % 8];
+  const layout = LAYOUTS[seed % 16];
   const plans = drawPlans(dice, hasZones, layout?.zones);
   const world = createWorld(optionsOf(seed, plans), print);
   const { machines, scheduler, suite, touched, trace } = world;
@@ -80,7 +85,7 @@ function drawPlans(dice: Dice, hasZones: boolean, zones?: string): readonly Node
       dice.uniform(0, hasZones && label > 4 ? 6_000 : 100) + (hasZones && label > 4 ? 3_000 : 0),
     ...(hasZones && {
       zone: zones?.[label - 1] ?? dice.pick(["a", "a", "b", "c"]),
-      standby: !zones && label === 2 && dice.chance(0.5),
+      standby: !zones && label === 2 && dice.chance(0.7),
     }),
   }));
 }

@@ -248,6 +248,12 @@ describe("a dead voter in a cluster with zones", () => {
     }
   });
 
+  it("N270: keeps the voters from growing beyond what its return could mend", () => {
+    assertNothing(zoned("aba", "Caa"), "three of five would be in zone a");
+    assertNothing(zoned("aba", "CCaa"), "only one of them may return");
+    assert.equal(decide(zoned("aba", "aa"))?.change.voters.length, 5);
+  });
+
   it("N276: is named while it is kept, and outlasts the limit of members", () => {
     const state = zoned("aba", "C", [4]);
     const why = /^node 4 is a learner: it does not answer, .* the voters need zone c\./;

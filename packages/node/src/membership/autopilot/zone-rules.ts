@@ -6,36 +6,51 @@ import type { Configuration, MemberKey } from "@caucus/raft";
 import { type AutopilotState, answersNow } from "./autopilot-state.ts";
 
 type Keys = readonly MemberKey[];
+type Members = Pick<Configuration, "learners" | "members" | "voters">;
+type Placed = Pick<AutopilotState, "placements" | "policy">;
 
 /**
  * N276: the learners that the spread needs, whether they answer or not. With learners in place of some
  * voters, the cluster would survive the loss of one more zone, and the zones of these have too few voters.
  */
-export function neededLearners(
-  { learners, members, voters }: Pick<Configuration, "learners" | "members" | "voters">,
-  { placements, policy }: Pick<AutopilotState, "placements" | "policy">,
-): Keys {
-  const zoneOf = (key: MemberKey): string => placements.get(key)?.zone ?? "";
-  const countIn = (zone: string, keys: Keys): number =>
-    keys.filter((key) => zoneOf(key) === zone).length;
-  const paused = members.filter(({ label }) => policy.paused.includes(label));
-  const eligible = learners.filter(
-    (key) => !placements.get(key)?.isStandby && !paused.some((member) => member.key === key),
+export function neededLearners(members: Members, state: Placed): Keys {
+  const zones = members.voters.map((key) => zoneIn(state, key));
+  if (bestTolerance(members, state) <= toleranceOf(zones, zones.length)) return [];
+  const most = Math.max(...zones.map((zone) => countOf(zone, zones)));
+  return eligibleLearners(members, state).filter(
+    (key) => most - countOf(zoneIn(state, key), zones) >= 2,
   );
+}
+
+/** The tolerance that swaps of voters for learners could reach, if all members were alive. */
+function bestTolerance(members: Members, state: Placed): number {
+  const voterCount = members.voters.length;
   // The first member of each zone, then the second of each, and so on, give the best spread.
-  const best = [...voters, ...eligible]
-    .map((key, at, all) => ({ zone: zoneOf(key), rank: countIn(zoneOf(key), all.slice(0, at)) }))
+  const best = [...members.voters, ...eligibleLearners(members, state)]
+    .map((key) => zoneIn(state, key))
+    .map((zone, at, zones) => ({ zone, rank: countOf(zone, zones.slice(0, at)) }))
     .sort((a, b) => a.rank - b.rank)
-    .slice(0, voters.length)
+    .slice(0, voterCount)
     .map(({ zone }) => zone);
-  if (toleranceOf(best, voters.length) <= toleranceOf(voters.map(zoneOf), voters.length)) return [];
-  const most = Math.max(...voters.map((key) => countIn(zoneOf(key), voters)));
-  return eligible.filter((key) => most - countIn(zoneOf(key), voters) >= 2);
+  return toleranceOf(best, voterCount);
+}
+
+function eligibleLearners({ learners, members }: Members, { placements, policy }: Placed): Keys {
+  const paused = members.filter(({ label }) => policy.paused.includes(label)).map(({ key }) => key);
+  return learners.filter((key) => !placements.get(key)?.isStandby && !paused.includes(key));
+}
+
+function zoneIn({ placements }: Placed, key: MemberKey): string {
+  return placements.get(key)?.zone ?? "";
+}
+
+function countOf(zone: string, zones: readonly string[]): number {
+  return zones.filter((each) => each === zone).length;
 }
 
 /** How many zones may fail, whichever they are, before the voters in `zones` are no majority of `voterCount`. */
 function toleranceOf(zones: readonly string[], voterCount: number): number {
-  const counts = [...new Set(zones)].map((zone) => zones.filter((each) => each === zone).length);
+  const counts = [...new Set(zones)].map((zone) => countOf(zone, zones));
   let [left, lost] = [zones.length, 0];
   for (const count of counts.sort((a, b) => b - a)) {
     left -= count;
@@ -54,7 +69,7 @@ export class Spread {
   }
 
   zoneOf(key: MemberKey): string {
-    return this.#state.placements.get(key)?.zone ?? "";
+    return zoneIn(this.#state, key);
   }
 
   /** So many of `spares`, each from the zone that has the fewest voters by then. Among equals, the first. */
@@ -71,7 +86,12 @@ export class Spread {
 
   /** N270: whether these voters would survive fewer losses of a zone: now, or once the silent ones are back. */
   isWorse(after: Keys): boolean {
-    const { voters } = this.#state.configuration;
+    const { configuration } = this.#state;
+    const { voters } = configuration;
+    // The voters never shrink by themselves, so more of them can be too many for a zone that returns.
+    const isGrowth = after.length > voters.length;
+    if (isGrowth && this.#tolerance(after, () => true) < bestTolerance(configuration, this.#state))
+      return true;
     return [this.#isLive, () => true].some(
       (counts) => this.#tolerance(after, counts) < this.#tolerance(voters, counts),
     );
