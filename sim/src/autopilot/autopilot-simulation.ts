@@ -27,7 +27,7 @@ const LAYOUTS: Readonly<Record<number, Layout>> = {
 
 interface Layout {
   readonly zones: string;
-  /** The last node starts only while the rest of its zone is away. */
+  /** The nodes start in their order, and the last one only while the rest of its zone is away. */
   readonly hasNewcomer?: true;
 }
 
@@ -50,8 +50,10 @@ export async function simulateAutopilot({
     }
   };
   const newcomer = layout?.hasNewcomer && machines.at(-1);
-  for (const machine of machines)
-    if (machine !== newcomer) scheduler.after(machine.plan.startMs, () => machine.start());
+  for (const machine of machines.filter((each) => each !== newcomer)) {
+    const { label, startMs } = machine.plan;
+    scheduler.after(newcomer && label > 4 ? 2_000 * (label - 3) : startMs, () => machine.start());
+  }
   new NodesClients(world, new Dice(seed, "clients")).run();
   const scene = { world, dice, counters, pass };
   await (hasZones ? failZones(scene, newcomer) : limp(scene)).catch((thrown: unknown) =>

@@ -10,16 +10,22 @@ const ZONES = ["a", "b", "c"];
 /** A member that has run for so long has caught up. */
 const SETTLED_MS = 5_000;
 
+interface Outage {
+  sinceMs: number;
+  /** The voters that have become learners since then, while they were dead. */
+  readonly demoted: Set<MemberKey>;
+}
+
 /** The `newcomer` has not started yet. If there is one, its zone is the one that fails. */
 export async function failZones(scene: AutopilotScene, newcomer?: NodeMachine): Promise<void> {
   const { counters, dice, pass, world } = scene;
-  const demoted = new Set<MemberKey>();
+  const outage: Outage = { sinceMs: 0, demoted: new Set() };
   world.suite.observe({
     founding: (_who, _disk, { voters }) => checkStandbys(world, voters),
     proposing(proposal) {
       if (isStale(proposal)) return;
       checkProposal(scene, proposal);
-      checkDeadMembers(scene, proposal, demoted);
+      checkDeadMembers(scene, proposal, outage);
     },
   });
   await pass(16_000);
@@ -39,17 +45,18 @@ export async function failZones(scene: AutopilotScene, newcomer?: NodeMachine): 
   checkRest(world);
   if (survives(world, voters) && !survives(world, configurationOf(world).voters))
     world.suite.report("N276: Spread Returns", "all zones are back, but one has the majority");
-  if (newcomer !== undefined) await replaceZone(scene, newcomer, demoted);
+  if (newcomer !== undefined) await replaceZone(scene, newcomer, outage);
 }
 
 /** A new member restores the spread under another leader, and the old ones return only after that. */
 async function replaceZone(
   { dice, pass, world }: AutopilotScene,
   newcomer: NodeMachine,
-  demoted: Set<MemberKey>,
+  outage: Outage,
 ): Promise<void> {
   const failed = runningIn(world, newcomer.plan.zone);
-  demoted.clear();
+  outage.sinceMs = world.scheduler.nowMs;
+  outage.demoted.clear();
   for (const machine of failed) machine.crash();
   await pass(10_000);
   const leader = leaderOf(world);
@@ -60,18 +67,17 @@ async function replaceZone(
   await pass(4_000);
   newcomer.start();
   await pass(12_000);
-  if (configurationOf(world).learners.some((key) => demoted.has(key)))
+  if (configurationOf(world).learners.some((key) => outage.demoted.has(key)))
     world.suite.report("N277: Demoted Voter Leaves", "the spread is restored, but it stays");
   for (const machine of failed) machine.start();
   await pass(4_000);
   checkRest(world);
 }
 
-/** `demoted` collects the voters that have become learners while they were dead. */
 function checkDeadMembers(
   { counters, world }: AutopilotScene,
   proposal: Proposal,
-  demoted: Set<MemberKey>,
+  { demoted, sinceMs }: Outage,
 ): void {
   const { change, configuration, reason, votersSinceMs } = proposal;
   const { learnersDropped, votersDropped } = differenceOf(configuration, change);
@@ -86,8 +92,9 @@ function checkDeadMembers(
     counters.add("demoted voter removed");
     if (!survives(world, change.voters) || votersSinceMs < world.options.deadVoterAfterMs)
       world.suite.report("N277: Kept While Needed", `it has had no time to return: ${reason}`);
-    // A leader that has never heard the learner can't know whether it was a voter.
-    if (!demoted.has(key) && Number.isFinite(proposal.silenceOf(key)))
+    // A leader that has started during the outage can't know whether the learner was a voter.
+    const startedMs = world.machineOf(proposal.key)?.process?.startedMs ?? Infinity;
+    if (!demoted.has(key) && startedMs < sinceMs)
       world.suite.report("N277: Spares Stay", `it has not lost a vote by its silence: ${reason}`);
   }
 }
