@@ -70,7 +70,7 @@ test(
     const { asRoot, client, endpoint, file, node, root } = secured;
     await root.auth.setRole("w", { grants: [{ allow: ["read", "write", "delete"], prefix: "a" }] });
     const { token } = await root.auth.createToken({ name: "w", roles: ["w"] });
-    for (let key = 0; key < 20; key++) await root.write(`a${key}`, "1");
+    for (let key = 0; key < 20; key++) await root.write(`a${key}`, "1".repeat(1_000));
     await node.kill("SIGTERM");
     node.flags = [...node.flags, "--disk-reserve-bytes", `${2 ** 52}`];
     await node.start();

@@ -56,12 +56,13 @@ export function ordersFor(disks: ClusterDisks, key: MemberKey, refusingFrom: Log
 /** Several of the largest deletions fit into this. A disk that has it sets no limit. */
 const PLENTY_BYTES: number = 16 * 2 ** 30;
 
-/**
- * The shares of the free space that copies may always take, since the history must not give way for
- * a few bytes. Under half a reserve, the share is tiny, or many such deletions would fill the disk.
- */
+/** The share of the free space that copies may take, since the history must not give way for a few bytes. */
 const COPIES_SHARE = 1 / 16;
-const LAST_COPIES_SHARE = 1 / 1_024;
+/**
+ * Under half a reserve, many such deletions in a row would take what the engine needs. They then get
+ * only as much as the eight keys that can always be deleted.
+ */
+const LAST_COPIES_BYTES: number = 16 * 1024;
 
 /**
  * What deletions may take of one disk, on top of the `spentBytes` that the reading already shows.
@@ -72,9 +73,10 @@ export function limitsOfDisk(reading: DiskReading | undefined, spentBytes: numbe
   const { free, reserveBytes, reserveTargetBytes } = reading;
   const spareBytes = Math.max(0, free.bytes + reserveBytes - reserveTargetBytes);
   if (spareBytes >= PLENTY_BYTES) return {};
-  const share = free.bytes > reserveTargetBytes / 2 ? COPIES_SHARE : LAST_COPIES_SHARE;
+  const smallBytes =
+    free.bytes > reserveTargetBytes / 2 ? COPIES_SHARE * free.bytes : LAST_COPIES_BYTES;
   return {
-    copyingBytesMax: spentBytes + Math.floor(Math.max(spareBytes, share * free.bytes)),
+    copyingBytesMax: spentBytes + Math.floor(Math.max(spareBytes, smallBytes)),
     compactingBytesMax: spentBytes + Math.floor(free.bytes),
   };
 }
