@@ -27,7 +27,9 @@ RUN ln -s /app/packages/cli/bin/caucus.js /usr/local/bin/caucus \
 # A number, so that Kubernetes can tell that it is not root.
 USER 65532:65532
 # [::] is every address of IPv4 and IPv6, also on a machine that has only one of them.
-ENV CAUCUS_DATA_DIR=/data \
+# The user has no home, so "caucus kv revert" keeps its plans in /tmp.
+ENV XDG_STATE_HOME=/tmp \
+  CAUCUS_DATA_DIR=/data \
   CAUCUS_LISTEN=[::]:10000 \
   CAUCUS_HEALTH_ADDR=127.0.0.1:10100 \
   CAUCUS_ENDPOINT=127.0.0.1:10000

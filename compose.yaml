@@ -23,22 +23,23 @@ x-secret: &secret
   read_only: true
   bind: { create_host_path: false }
 
+# Commands such as "caucus kv revert" need a writable /tmp. As a volume, it takes no memory.
 services:
   caucus-1:
     <<: *node
     command: node --id 1 --public-addr caucus-1 --join caucus-2:10000,caucus-3:10000
     ports: ["127.0.0.1:10001:10000", "127.0.0.1:12379:2379"]
-    volumes: ["data-1:/data", *secret]
+    volumes: ["data-1:/data", *secret, /tmp]
   caucus-2:
     <<: *node
     command: node --id 2 --public-addr caucus-2 --join caucus-1:10000,caucus-3:10000
     ports: ["127.0.0.1:10002:10000", "127.0.0.1:12380:2379"]
-    volumes: ["data-2:/data", *secret]
+    volumes: ["data-2:/data", *secret, /tmp]
   caucus-3:
     <<: *node
     command: node --id 3 --public-addr caucus-3 --join caucus-1:10000,caucus-2:10000
     ports: ["127.0.0.1:10003:10000", "127.0.0.1:12381:2379"]
-    volumes: ["data-3:/data", *secret]
+    volumes: ["data-3:/data", *secret, /tmp]
 
 volumes:
   data-1:

@@ -43,6 +43,13 @@ async function assertServesEtcd(container: Container | undefined, host: string):
   assert.match(await outputOf(container.exec("sh", "-c", script)), /^keys +1$/m);
 }
 
+/** A revert writes its plan and the unpacked backup outside of /data. */
+async function assertReverts(container: Container | undefined): Promise<void> {
+  await caucus(container, "backup /data/.undo");
+  await caucus(container, "kv put hello spoiled");
+  await caucus(container, "kv revert hello --backup /data/.undo --yes");
+}
+
 async function allVote(containers: readonly Container[]): Promise<void> {
   for (const one of containers) {
     await eventually(
@@ -78,6 +85,7 @@ test(
               address: `10.0.0.${first + at}`,
               volume: services[name].volumes[0].replace(":/data", ""),
               secretPath: services[name].volumes[1].target,
+              hasTmp: services[name].volumes.includes("/tmp"),
               variables: Object.entries(services[name].environment).map((pair) => pair.join("=")),
               command: services[name].command.split(" "),
             }),
@@ -98,6 +106,7 @@ test(
       assert.deepEqual(bundlesIn(traced), ["node", "writer"]);
       await caucus(first, "kv put hello world");
       await caucus(first, "backup -");
+      await assertReverts(first);
       await assertServesEtcd(first, "caucus-2");
       const secret = await outputOf(
         first.exec("node", "-p", "fs.readFileSync('/run/secrets/caucus/secret', 'utf8')"),
@@ -138,7 +147,8 @@ async function podsOf(
         `${name}=${fields[valueFrom?.fieldRef?.fieldPath ?? ""] ?? value.replaceAll("$(NAMESPACE)", "shop")}`,
     );
     const secretPath = volumeMounts?.find(({ name }) => name === "secret")?.mountPath ?? "";
-    const pod = await sandbox.run({ address, volume, secretPath, variables });
+    const hasTmp = volumeMounts?.some(({ mountPath }) => mountPath === "/tmp") ?? false;
+    const pod = await sandbox.run({ address, volume, secretPath, hasTmp, variables });
     // As in Kubernetes, DNS learns of a pod only after it has started.
     await eventually(`pod ${index} is alive`, () => pod.get("/livez", address));
     names.set(
@@ -165,6 +175,7 @@ test(
       };
       await add("first start", startPod(1), startPod(2), startPod(3));
       await caucus(pods[0], "kv put hello world --endpoint caucus.shop.svc:10000");
+      await assertReverts(pods[0]);
       await assertServesEtcd(pods[0], "caucus.shop.svc");
       await stop(pods.splice(0));
       await add("new addresses", startPod(2), startPod(3), startPod(1));

@@ -14,6 +14,8 @@ export interface ContainerOptions {
   readonly volume: string;
   /** Where the folder with the file `secret` appears. */
   readonly secretPath: string;
+  /** Whether /tmp is writable. Default false. */
+  readonly hasTmp?: boolean;
   /** Each as `NAME=value`, in addition to those of the image. */
   readonly variables: readonly string[];
   /** Default: that of the image. */
@@ -77,6 +79,7 @@ export class Sandbox implements AsyncDisposable {
         ...["bwrap", "--unshare-pid", "--as-pid-1", "--die-with-parent", "--chdir", "/"],
         ...["--ro-bind", root, "/", "--proc", "/proc", "--dev", "/dev"],
         ...["--bind", file(volume), "/data"],
+        ...(options.hasTmp ? ["--tmpfs", "/tmp"] : []),
         ...["--tmpfs", "/etc", "--tmpfs", "/run", "--ro-bind", file("secret"), secretPath],
         ...["hosts", "host.conf"].flatMap((name) => ["--ro-bind", file(name), `/etc/${name}`]),
         ...["--remount-ro", "/etc", "--remount-ro", "/run"],

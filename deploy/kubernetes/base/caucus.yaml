@@ -125,11 +125,15 @@ spec:
             - name: secret
               mountPath: /run/secrets/caucus
               readOnly: true
+            - name: tmp
+              mountPath: /tmp
       volumes:
         - name: secret
           secret:
             secretName: caucus
             defaultMode: 288
+        - name: tmp
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data

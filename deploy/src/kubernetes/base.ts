@@ -89,6 +89,8 @@ const CONTAINER: Container = {
   volumeMounts: [
     { name: "data", mountPath: "/data" },
     { name: "secret", mountPath: "/run/secrets/caucus", readOnly: true },
+    // For commands in the pod: "caucus kv revert" keeps its plan here, and unpacks backups.
+    { name: "tmp", mountPath: "/tmp" },
   ],
 };
 
@@ -120,7 +122,10 @@ const POD: PodSpec = {
     },
   ],
   containers: [CONTAINER],
-  volumes: [{ name: "secret", secret: { secretName: NAME, defaultMode: 0o440 } }],
+  volumes: [
+    { name: "secret", secret: { secretName: NAME, defaultMode: 0o440 } },
+    { name: "tmp", emptyDir: {} },
+  ],
 };
 
 const NODES: StatefulSet = {
