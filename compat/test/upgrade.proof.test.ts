@@ -27,7 +27,7 @@ const release = RELEASES.at(-1) as Release;
 const { version } = release;
 const skip = await whyMissing(release);
 
-test(`N260: a rolling upgrade from ${version}, first held and rolled back by all, fails no request`, {
+test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails no request`, {
   skip,
 }, async (t) => {
   const old = await buildRelease(t, release);
@@ -49,18 +49,12 @@ test(`N260: a rolling upgrade from ${version}, first held and rolled back by all
       (create, number) => new Load(create({ endpoints, timeoutMs: 20_000 }), `load-${number}/`),
     );
     const { state_level: oldLevel } = await clusterView(cluster.node(1));
+    // Without a new level, the way back must need no hold.
+    const hold = oldLevel < KNOWN_STATE_LEVEL ? oldLevel : undefined;
     try {
-      for (const [label, program, heldLevel] of [
-        [1, now, oldLevel],
-        [2, now, oldLevel],
-        [3, now, oldLevel],
-        [2, before],
-        [1, before],
-        [3, before],
-        [1, now],
-        [2, now],
-        [3, now],
-      ] as const) {
+      for (const [step, label] of [1, 2, 3, 2, 1, 3, 1, 2, 3].entries()) {
+        // All go forward, then back, and then forward for good.
+        const [program, heldLevel] = step < 3 ? [now, hold] : [step < 6 ? before : now];
         await replace(cluster, label, program, heldLevel);
         await Promise.all(loads.map((load) => load.goesOn()));
         // So that each build leads the other one, too.
@@ -70,7 +64,7 @@ test(`N260: a rolling upgrade from ${version}, first held and rolled back by all
         for (const node of [cluster.node(label), agent, oldAgent])
           assert.equal(await askConsul(node, `kv/held?acquire=${ID}`), "true");
         await Promise.all(loads.map((load) => load.goesOn()));
-        if (label === 3 && heldLevel !== undefined) await assertIsHeld(cluster, heldLevel, old);
+        if (step === 2) await assertIsHeld(cluster, oldLevel, old);
       }
       await eventually("the state level has risen", async () => {
         for (const node of cluster.nodes)
@@ -102,7 +96,7 @@ test(`N260: a rolling upgrade from ${version}, first held and rolled back by all
       );
       for (const list of lists) assert.deepEqual(list, { status: 200, body: lists[0]?.body });
     });
-    await assertIsTooLate(cluster, before);
+    if (hold !== undefined) await assertIsTooLate(cluster, before);
   });
 });
 
