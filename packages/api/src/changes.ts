@@ -64,12 +64,12 @@ export const revisionAtSchema = {
   summary: "Find the revision that was the latest one at a time.",
   description:
     "A time before the dated history fails with `compacted`, which names the earliest one.",
-  querystring: bodyOf([], {
+  querystring: bodyOf(["time_ms"], {
     time_ms: { type: "string", description: "In ms since the epoch.", examples: ["1798726800000"] },
     from: {
       type: "string",
       description:
-        "Instead of `time_ms`: finds the first revision from this one on that has a date.",
+        "Finds instead the first revision from this one on that was made after `time_ms`.",
     },
     timeout_ms: timeoutMsSchema,
   }),

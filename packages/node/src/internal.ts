@@ -45,12 +45,7 @@ export { type ReplayedSource, replayStore } from "./import/replay-store.ts";
 export type { KeyChange, SourceRights } from "./import/store-copy.ts";
 export { withoutStragglers } from "./leases/partial-answer.ts";
 export { HASH_HISTORY } from "./readers/hash-history.ts";
-export {
-  type ChangesQuery,
-  FIND_REVISION,
-  LIST_CHANGES,
-  type RevisionQuery,
-} from "./readers/history-changes.ts";
+export { type ChangesQuery, FIND_REVISION, LIST_CHANGES } from "./readers/history-changes.ts";
 export { SMALL_PAGE_KEYS } from "./readers/list-pages.ts";
 export { SUM_USAGE } from "./readers/sum-usage.ts";
 export { KvStateMachine } from "./replica/kv-state-machine.ts";

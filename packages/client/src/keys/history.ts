@@ -61,7 +61,7 @@ export function historyOf(loop: RequestLoop): HistoryCalls {
     revisionAt(time, call) {
       const query =
         typeof time === "object" && "from" in time
-          ? { from: `${time.from}` }
+          ? { time_ms: "0", from: `${time.from}` }
           : { time_ms: `${Number(time)}` };
       return loop.run(
         stateRequest("read", "GET /api/revision", readDatedRevision, { query }),

@@ -26,7 +26,8 @@ function history(level = 12) {
     raise,
     put: (key: string, dateMs = 0, principal?: CommandEnvelope["principal"]) =>
       apply(putOf(key), { dateMs, principal }),
-    at: (dateMs: number) => runInPlace(FIND_REVISION, state, dateMs).revision,
+    at: (dateMs: number) => runInPlace(FIND_REVISION, state, { dateMs }).revision,
+    datedFrom: (from: number) => runInPlace(FIND_REVISION, state, { dateMs: 0, from }).revision,
     page: (prefix: string, more: Partial<ChangesQuery> = {}) =>
       runInPlace(LIST_CHANGES, state, { range: rangeOf(prefix), ...more }),
   };
@@ -40,7 +41,7 @@ const rangeOf = (prefix: string) => ({
 });
 
 test("K170: from level 12, a revision has its date and its own user", () => {
-  const { at, page, put, raise } = history(11);
+  const { at, datedFrom, page, put, raise } = history(11);
   put("a", 1_000, { kind: "root" });
   assert.throws(() => at(1_000), /only from state level 12, and this is level 11/);
   raise(12);
@@ -53,6 +54,8 @@ test("K170: from level 12, a revision has its date and its own user", () => {
   );
   assert.deepEqual([2_000, 2_999, 3_000, 99_000].map(at), [4, 4, 5, 5]);
   assert.throws(() => at(1_999), /earliest time is 1970-01-01T00:00:02.000Z, that of revision 3/);
+  assert.deepEqual([1, 3, 4, 5].map(datedFrom), [3, 3, 4, 5]);
+  assert.throws(() => datedFrom(6), { code: "compacted" });
 });
 
 test("K170: once a wrong date is put right, the earlier revisions have none", () => {

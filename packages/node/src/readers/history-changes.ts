@@ -104,19 +104,20 @@ function skipAhead(
   return revision === undefined ? from : { revision: Math.min(revision, until), part: 0 };
 }
 
-/** A date in ms since the epoch, or the revision from which on a date is looked for. */
-export type RevisionQuery = number | { readonly from: number };
+interface RevisionQuery {
+  readonly dateMs: number;
+  readonly from?: number | undefined;
+}
 
 /**
- * Finds the revision that was the latest one at a date, or the first one from a revision on that has a date.
- * Throws CaucusError `compacted`.
+ * Finds the revision that was the latest one at a date. With `from`, it is the first one from there on that
+ * was made after the date. Throws CaucusError `compacted`.
  */
 export const FIND_REVISION: ReadTask<RevisionQuery, DatedRevision> = {
   module: import.meta.url,
   name: "FIND_REVISION",
   // biome-ignore lint/correctness/useYield: The search takes one step.
-  *run(state, query) {
-    const [dateMs, from] = typeof query === "number" ? [query] : [0, query.from];
+  *run(state, { dateMs, from }) {
     const { last, next } = revisionsAround(state, dateMs, from);
     const found = from === undefined ? last : next;
     if (found !== undefined && found.dateMs !== 0) return found;
@@ -133,7 +134,7 @@ export const FIND_REVISION: ReadTask<RevisionQuery, DatedRevision> = {
     const problem =
       from === undefined
         ? `${new Date(dateMs).toISOString()} is before the dated history: ${cause}`
-        : `no revision from ${from} on has a date`;
+        : `no revision from ${from} on is dated after ${new Date(dateMs).toISOString()}`;
     const message = `${problem}. By their numbers, revisions ${oldest} to ${counters.revision} can be read${oldest > 1 ? "; older ones are compacted, but a backup may have them" : ""}`;
     throw new CaucusError("compacted", message, { oldestRevision: oldest });
   },

@@ -11,7 +11,6 @@ import {
   type StateReader,
   type StateSnapshot,
 } from "@caucus/kv";
-import type { ListOptions } from "../api/kv-service.ts";
 import { COUNT_KEYS } from "../readers/count-keys.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { OneAtATime } from "../runtime/one-at-a-time.ts";
@@ -20,7 +19,12 @@ import { OneAtATime } from "../runtime/one-at-a-time.ts";
 const TURN_WORK_BYTES: number = 1024 * 1024;
 
 type Transaction = (reader: StateReader) => Steps<CommandResult>;
-type CountOptions = NonNullable<ListOptions["count"]>;
+
+/** Written out, because the published `ListOptions` lacks its internal fields. */
+interface CountOptions {
+  readonly isWanted: () => boolean;
+  readonly isAnew?: boolean;
+}
 
 export interface LongReadsParts
   extends Pick<NodeContext, "clock" | "deadlines" | "readers" | "slices" | "state"> {

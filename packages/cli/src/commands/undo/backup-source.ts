@@ -52,14 +52,17 @@ function sourceOf(state: BackupState, backup: BackupSummary, signal: AbortSignal
     backup,
     latest: async () => backup.revision,
     async revisionAt(time) {
-      const query = typeof time === "object" && "from" in time ? time : Number(time);
+      const query =
+        typeof time === "object" && "from" in time
+          ? { dateMs: 0, from: time.from }
+          : { dateMs: Number(time) };
       const { dateMs, revision } = runInPlace(FIND_REVISION, state, query);
       // The last revisions of a backup can be later than the request for it.
       const endMs = Math.max(backup.createdAtMs, dateMs);
-      if (typeof query === "number" && query > endMs && revision === backup.revision)
+      if (query.dateMs > endMs && revision === backup.revision)
         throw new ExitError(
           "usage",
-          `the backup ends at ${timeText(endMs)}, before ${timeText(query)}; without a time, its last revision is read`,
+          `the backup ends at ${timeText(endMs)}, before ${timeText(query.dateMs)}; without a time, its last revision is read`,
         );
       return { revision, timeMs: dateMs };
     },

@@ -1,13 +1,11 @@
 /** The routes that tell when keys were changed, and by whom. */
 import { changesSchema, revisionAtSchema } from "@caucus/api";
-import type { Partially } from "@caucus/base";
 import { toHave } from "@caucus/node";
 import {
   type ChangesQuery,
   FIND_REVISION,
   LIST_CHANGES,
   may,
-  type RevisionQuery,
   runTask,
 } from "@caucus/node/internal";
 import { invalid, quote, revisionOf } from "@caucus/server/internal/http";
@@ -54,19 +52,16 @@ export function registerChangeRoutes(app: TypedApp): void {
     "/api/revision",
     { access: "credential", schema: revisionAtSchema },
     async ({ caller, query, ticket }) => {
+      if (!/^\d{1,15}$/.test(query.time_ms))
+        throw invalid(
+          `time_ms must be milliseconds since 1970, of up to 15 digits, not ${quote(query.time_ms)}`,
+        );
+      const asked = { dateMs: Number(query.time_ms), from: revisionOf(query.from, "from") };
       const options = { range: undefined, ticket, timeoutMs: timeoutOf(query.timeout_ms) };
-      const found = await runTask(caller.keyValues, FIND_REVISION, revisionQueryOf(query), options);
+      const found = await runTask(caller.keyValues, FIND_REVISION, asked, options);
       return { revision: found.revision, time_ms: found.dateMs };
     },
   );
-}
-
-function revisionQueryOf(query: Partially<Record<"from" | "time_ms", string>>): RevisionQuery {
-  const [from, time] = [revisionOf(query.from, "from"), query.time_ms];
-  if (from !== undefined && time === undefined) return { from };
-  if (from !== undefined || time === undefined) throw invalid("give either time_ms or from");
-  if (/^\d{1,15}$/.test(time)) return Number(time);
-  throw invalid(`time_ms must be milliseconds since 1970, of up to 15 digits, not ${quote(time)}`);
 }
 
 function startOf(text: string | undefined): ChangesQuery["from"] {
