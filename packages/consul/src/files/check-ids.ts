@@ -40,7 +40,10 @@ export function withUniqueIds(all: readonly HeldCheck[], report: ClashReport): H
     byId.set(id, later);
     if (earlier === undefined) continue;
     if (isReplaced(earlier, later))
-      report.warn(later, `the check ${quote(id)} replaces that of ${earlier.file}`);
+      report.warn(
+        later,
+        `the check ${quote(id)} replaces ${earlier.file === later.file ? "an earlier one in this file" : `that of ${earlier.file}`}`,
+      );
     // Heartbeats are sent to the id, so a check with a TTL can't do without it.
     else if (earlier.check.type !== "ttl") rename(earlier, later);
     else if (later.check.type === "ttl") report.mistake(earlier, clashText(id, later));

@@ -224,7 +224,7 @@ export const BACKUP_STATUS_COMMAND: CliCommand = defineCommand<ClientFlags>({
         "schedule",
         everyMs === 0 ? "none; see --backup-dir of caucus node" : `every ${everyMs / 1_000} s`,
       ],
-      ["last saved", when(status.succeededAtMs)],
+      [error === "" ? "last saved" : "last success", when(status.succeededAtMs)],
       ...(file === "" ? [] : [["file", `${file} on node ${nodeId}`]]),
       ["last read back", when(status.verifiedAtMs)],
       ["last downloaded", when(status.downloadedAtMs)],

@@ -177,8 +177,11 @@ function checkBackup({ nodes }: Survey): Verdict[] {
   const age = Math.max(0, node.answeredMs / 1_000 - last);
   const text =
     last === 0 ? "no backup was ever made" : `the last backup is ${durationText(age)} old`;
+  // If only --backup-command fails, there are newer files than the last success.
+  const success =
+    last === 0 ? "none has ever succeeded" : `the last good one is ${durationText(age)} old`;
   if (read("failing") === 1)
-    return [problem(`scheduled backups fail, and ${text}`, '"caucus backup status" says why')];
+    return [problem(`scheduled backups fail, and ${success}`, '"caucus backup status" says why')];
   if (age <= 2 * (read("interval_seconds") || USUAL_BACKUP_SECONDS)) return [ok(text)];
   return [warning(text, 'run "caucus backup FILE", and give the nodes a --backup-dir')];
 }

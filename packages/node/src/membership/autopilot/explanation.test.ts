@@ -62,6 +62,7 @@ test("N37: a voter that does not answer is named, with since when and what comes
     tell({}, [THREE.key], spare).leader.join(),
     /voter 3 does not answer for 42 s: after 300000 ms of silence, a learner would replace it: 4/,
   );
+  assert.match(tell({}, [THREE.key, FOUR.key], spare).leader.join(), /no spare learner answers/);
 });
 
 test("N38: the leader tells of every disk that hangs, the others of their own", () => {

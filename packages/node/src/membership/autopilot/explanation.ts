@@ -205,7 +205,9 @@ function successionLine(view: ExplanationView, { label }: Member): string {
     return "no node would replace it automatically, because an operator manages it; caucus cluster policy --readmit changes that";
   }
   if (learners.length === 0) return "no node could replace it, because there is no spare learner";
-  const spares = labelsOf(raft.configuration, learners);
+  const answering = learners.filter((key) => view.answers(key) !== false);
+  if (answering.length === 0) return "no node could replace it, because no spare learner answers";
+  const spares = labelsOf(raft.configuration, answering);
   return `after ${deadVoterAfterMs} ms of silence, a learner would replace it: ${spares}`;
 }
 
