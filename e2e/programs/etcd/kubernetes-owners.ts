@@ -177,6 +177,14 @@ export async function undoesDeletionsOfOwners(
   const alone = await kv(`revert /registry/secrets/orphaned/ --to ${revision} --dry-run`);
   assert.equal(alone.err.match(/would delete .* its owner StatefulSet db/g)?.length, 10, alone.err);
 
+  const deletion = (await kv("changes /registry/namespaces/app --exact")).out
+    .match(/^\d+/gm)
+    ?.at(-1);
+  const late = await kv(
+    `revert /registry/namespaces/app --exact --to ${Number(deletion) - 1} --yes`,
+  );
+  assert.deepEqual([late.code, /its deletion had begun/.test(late.err)], [7, true], late.err);
+
   await stage.write("stop-controllers", "");
   await example.script.saw(/controller manager is stopped/);
   for (const namespace of NAMESPACES) {
@@ -185,7 +193,7 @@ export async function undoesDeletionsOfOwners(
       namespace,
       revision,
     });
-    assert.doesNotMatch(printed, /would delete|not checked/);
+    assert.doesNotMatch(printed, /would delete|would not exist|not checked/);
   }
   await rm(join(stage.folder, "stop-controllers"));
   await namespaces.awaitCollector();

@@ -99,6 +99,23 @@ test("objects that would lose their owner or their namespace are named, also out
     assert.deepEqual(await doomedBy(`/registry/secrets/ /registry/sets/ --to ${whole}`), []);
     await write(bench, { "/registry/namespaces/app": custom({ deletionTimestamp: "2027" }) });
     assert.deepEqual(await doomedBy(`/registry/sets/ --to ${whole}`), [set]);
+    const anyway = await bench.kv(
+      `revert /registry/sets/ --to ${whole} --yes --controllers-stopped`,
+    );
+    assert.equal(anyway.code, 11);
+    assert.match(anyway.err, /only delays.*reverted 1 key.*do not start the controllers/s);
+  }));
+
+test("a past in which the deletion had begun is refused, and a missing namespace is named", () =>
+  withBench(async (bench) => {
+    const key = "/registry/sets/app/db";
+    const good = await write(bench, { [key]: builtIn("db") });
+    const late = await write(bench, { [key]: custom({ uid: "db", deletionTimestamp: "2027" }) });
+    await write(bench, { [key]: undefined });
+    const refused = await bench.kv(`revert /registry/ --to ${late} --yes`);
+    assert.deepEqual([refused.code, doomedIn(refused.err)], [7, [key]]);
+    const { code, err } = await bench.kv(`revert /registry/ --to ${good} --yes`);
+    assert.deepEqual([code, /the namespace (\w+) would not exist/.exec(err)?.[1]], [0, "app"]);
   }));
 
 test("objects below another --etcd-prefix are recognized, and a resumed plan needs the flag again", () =>

@@ -27,7 +27,7 @@ test("a revert shows its steps, asks, keeps flags, leaves leases and locks, and 
     for (const answer of ["", "n\n"])
       assert.equal((await kv(`revert p/ --to ${revision}`, answer)).code, 2);
     assert.equal((await kv(`revert p/ --to ${revision} --dry-run --yes`)).code, 0);
-    assert.match((await kv(`revert  --to ${revision} --yes`)).err, /not empty, or --all/);
+    assert.match((await kv(`revert  --to ${revision} --yes`)).err, /PREFIX is missing or empty/);
     assert.deepEqual([await contents(client), readdirSync(plans)], [spoiled, []]);
 
     const { code, err, out } = await kv(`revert p/ --to ${revision}`, "Y\r\n");
@@ -111,9 +111,11 @@ for (const isSessionGone of [false, true])
         new RegExp(`reverted ${600 - named.length} keys, and left ${named.length};`),
       );
       const now = await contents(client);
+      assert.match(readFileSync(`${/it stays in (.*)/.exec(err)?.[1]}`, "utf8"), /p\/100.*"old"/);
+      assert.match((await kv("revert p/ --resume")).err, /has no plan/);
       assert.deepEqual(
-        [code, Object.keys(now).length, now["p/699"], readdirSync(plans)],
-        [11, isSessionGone ? 599 : 598, "theirs", []],
+        [code, Object.keys(now).length, now["p/699"]],
+        [11, isSessionGone ? 599 : 598, "theirs"],
       );
     }));
 
@@ -130,10 +132,7 @@ async function interrupt(bench: Bench, past = "--to 3") {
 test("a command that means another past does not take over a plan, which --resume finishes", () =>
   withBench(async (bench) => {
     const { client, kv, plans } = bench;
-    assert.match(
-      (await kv("revert --all --resume")).err,
-      /no revert of these keys was interrupted/,
-    );
+    assert.match((await kv("revert --all --resume")).err, /has no plan/);
     const plan = await interrupt(bench);
     await client.compact((await client.retention()).revision);
     for (const [past, why] of [
@@ -148,6 +147,8 @@ test("a command that means another past does not take over a plan, which --resum
       assert.match(err, why);
     }
     assert.equal((await kv("revert --all --resume --to 3")).code, 2);
+    for (const line of ["revert --resume --yes", "revert a --resume --yes"])
+      assert.match((await kv(line)).err, /has these plans: revert-\w+ of 20\S+, for --all\n/);
     assert.deepEqual(await contents(client), { a: "a" });
     assert.equal((await kv("revert --all --resume --yes")).code, 0);
     assert.deepEqual([await contents(client), readdirSync(plans)], [{ a: "a", b: "b" }, []]);

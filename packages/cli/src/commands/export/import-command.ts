@@ -23,6 +23,7 @@ import { clusterSource } from "../undo/key-source.ts";
 import {
   applyReview,
   CONTROLLERS_STOPPED_OPTION,
+  confirmKept,
   KubernetesWrites,
 } from "../undo/kubernetes-guard.ts";
 import { FORMATS, type Format, type Input, readInput } from "./import-formats.ts";
@@ -128,8 +129,8 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
       const client = clientOf(flags);
       const kubernetes = new KubernetesRoots(client);
       const inUse = await Promise.all([...objects.roots].map((root) => kubernetes.isInUse(root)));
-      if (inUse.includes(true))
-        applyReview(await objects.review(clusterSource(client)), flags, context);
+      const review = inUse.includes(true) ? await objects.review(clusterSource(client)) : undefined;
+      if (review !== undefined) applyReview(review, flags, context);
       const note = (text: string): void => {
         bar.end();
         context.stderr.write(`caucus: note: ${printable(text)}\n`);
@@ -152,7 +153,8 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
         unit: input.unit,
       };
       await (flags.dryRun ? rehearse : write)(job, flags, context);
-      return "ok";
+      const isKept = flags.dryRun || review === undefined || confirmKept(review, context);
+      return isKept ? "ok" : "conditionFailed";
     } finally {
       bar.end();
     }

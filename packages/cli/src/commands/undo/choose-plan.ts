@@ -1,5 +1,6 @@
 /** Finds the plan that a revert resumes, or drafts a new one. */
-import { resolve } from "node:path";
+import { readdir } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import { CaucusError, printable } from "@caucus/base";
 import type { Client } from "@caucus/client";
 import type { CommandContext } from "../../framework/command/command.ts";
@@ -9,7 +10,7 @@ import { createProgressBar } from "../../framework/progress-bar.ts";
 import { type GivenRevision, resolveRevision, revisionText } from "../client/given-revision.ts";
 import { keysText } from "../export/key-lines.ts";
 import { withKeySource } from "./backup-option.ts";
-import { differences } from "./differences.ts";
+import { differences, keyText } from "./differences.ts";
 import {
   clusterSource,
   type KeySource,
@@ -44,10 +45,7 @@ export async function choosePlan(run: Planning, path: string): Promise<RevertPla
   const found = await RevertPlan.find(path);
   if (found === undefined) {
     if (!run.flags.resume) return withPast(run, (past, head) => draft(run, path, past, head));
-    throw new ExitError(
-      "usage",
-      `no revert of these keys was interrupted, because there is no plan ${path}; give the same prefixes and --plan-dir as before`,
-    );
+    throw await noPlanError(dirname(path));
   }
   const { done, pastRevision, request } = found.state;
   const about = `${path} of ${timeText(found.madeAtMs)} (${printable(request)}, revision ${pastRevision}), of which ${keysText(done)} ${done === 1 ? "is" : "are"} done`;
@@ -61,6 +59,27 @@ export async function choosePlan(run: Planning, path: string): Promise<RevertPla
     `resuming the plan ${about}; it does not undo what has happened since that date\n`,
   );
   return found;
+}
+
+/** The name of a plan's folder is a digest, so the error lists what each plan is for. */
+export async function noPlanError(directory: string): Promise<ExitError> {
+  const plans: string[] = [];
+  for (const name of await readdir(directory).catch(() => [])) {
+    if (!name.startsWith("revert-")) continue;
+    const plan = await RevertPlan.find(join(directory, name)).catch(() => undefined);
+    if (plan === undefined) continue;
+    let { keys } = plan.state;
+    for await (const step of keys === undefined ? plan.steps() : []) {
+      keys = `a prefix of ${keyText(step)}`;
+      break;
+    }
+    plans.push(`${name} of ${timeText(plan.madeAtMs)}, for ${printable(`${keys}`)}`);
+  }
+  const found = plans.length === 0 ? "no plan" : `these plans: ${plans.join("; ")}`;
+  return new ExitError(
+    "usage",
+    `--resume needs the cluster, the prefixes and the --plan-dir of an interrupted revert; ${directory} has ${found}`,
+  );
 }
 
 /** The words of a command don't tell what it means: "10m ago" moves, and a file is replaced. */
@@ -144,6 +163,10 @@ async function draft(
   }
   const head = {
     request: requestOf(flags),
+    keys: selections
+      .map(({ prefix }) => (prefix === "" ? "--all" : JSON.stringify(prefix)))
+      .concat(selections[0].isExact ? "--exact" : [])
+      .join(" "),
     backupDigest,
     pastRevision,
     pastText: `${await revisionText(past, pastRevision)}${past.backup ? " of the backup" : ""}`,

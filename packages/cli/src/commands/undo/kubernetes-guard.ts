@@ -23,6 +23,9 @@ export const CONTROLLERS_STOPPED_OPTION: Pick<FlagOption, "doc" | "settableBy" |
 export const STOP_CONTROLLERS =
   "stop kube-controller-manager and all operators, and add --controllers-stopped";
 
+const DOOMED_ADVICE =
+  "stopping the controllers only delays those deletions: take the owners and all their dependents back together, to a time before their deletion began";
+
 /** An object below one of OpenShift's prefixes can own one below the other. */
 const OPENSHIFT_ROOTS: readonly string[] = ["/kubernetes.io/", "/openshift.io/"];
 const NAMESPACE_KEY = /^\/[^/]+\/namespaces\/([^/]+)$/;
@@ -33,6 +36,8 @@ type Objects = Map<string, KubernetesObject>;
 export interface KubernetesReview {
   /** Lines for the user: each object that Kubernetes would delete afterwards, and what could not be checked. */
   readonly warnings: readonly string[];
+  /** How many objects it would delete. */
+  readonly doomed: number;
   /** Why the controllers must be stopped, if they must. */
   readonly danger: string | undefined;
 }
@@ -60,7 +65,7 @@ export class KubernetesWrites {
 
   /** Reads all objects of Kubernetes only if owners are involved. */
   async review(present: KeySource): Promise<KubernetesReview> {
-    if (this.#written.size === 0) return { warnings: [], danger: undefined };
+    if (this.#written.size === 0) return { warnings: [], doomed: 0, danger: undefined };
     const replaced = await readObjects(present, this.#replaced.values());
     const [owned, unreadable]: [string[], string[]] = [[], []];
     let endsAnOwner = false;
@@ -72,17 +77,21 @@ export class KubernetesWrites {
     }
     const involvesOwners = owned.length > 0 || endsAnOwner;
     const all = await readObjects(present, this.#scope(involvesOwners));
-    const warnings = all === undefined ? [] : this.#doomed(all);
+    const after = all && this.#appliedTo(all);
+    const warnings = all && after ? this.#doomed(all, after) : [];
+    const doomed = warnings.length;
     const danger =
       dangerText(owned, "with owners") ??
       dangerText(unreadable, "that can't be read, and may have owners") ??
-      (warnings.length > 0 ? "Kubernetes would delete the objects named above" : undefined);
+      (doomed > 0 ? "Kubernetes would delete the objects named above" : undefined);
+    if (doomed > 0) warnings.push(DOOMED_ADVICE);
+    if (after !== undefined) warnings.push(...this.#missingNamespaces(after));
     const unknown = [...(all?.values() ?? [])].filter(({ isReadable }) => !isReadable).length;
     if (involvesOwners && all === undefined)
       warnings.push(`owners were not checked: that takes reading all of ${[...this.#roots]}`);
     else if (involvesOwners && unknown > 0)
       warnings.push(`objects that are encrypted or can't be read were not checked: ${unknown}`);
-    return { warnings: warnings.map(printable), danger };
+    return { warnings: warnings.map(printable), doomed, danger };
   }
 
   #scope(involvesOwners: boolean): Iterable<string> {
@@ -93,32 +102,56 @@ export class KubernetesWrites {
     );
   }
 
-  /** What is being deleted anyway is named only if it is written. */
-  #doomed(objects: Objects): string[] {
-    const before = doomedIn(objects);
+  #appliedTo(objects: Objects): Objects {
     const after = new Map(objects);
     for (const [key, object] of this.#written) {
       const isReplaced = [...this.#replaced.values()].some((prefix) => key.startsWith(prefix));
       if (object === undefined) after.delete(key);
       else if (isReplaced || !after.has(key)) after.set(key, object);
     }
+    return after;
+  }
+
+  /** What is being deleted anyway is named only if it is written. */
+  #doomed(before: Objects, after: Objects): string[] {
+    const anyway = doomedIn(before);
     return [...doomedIn(after)]
-      .filter(([key]) => this.#written.has(key) || !before.has(key))
+      .filter(([key]) => this.#written.has(key) || !anyway.has(key))
       .map(([key, why]) => `Kubernetes would delete ${key}, because ${why}`);
+  }
+
+  /** Kubernetes keeps such objects, but nothing can be created beside them. */
+  #missingNamespaces(after: Objects): string[] {
+    const existing = new Set(
+      [...after.keys()].flatMap((key) => NAMESPACE_KEY.exec(key)?.[1] ?? []),
+    );
+    const used = new Set([...this.#written.values()].flatMap((object) => object?.namespace || []));
+    return [...used]
+      .filter((name) => !existing.has(name))
+      .map((name) => `the namespace ${name} would not exist, so bring that back too`);
   }
 }
 
 /** Prints the warnings. Throws ExitError `refused` if the controllers must be stopped, except in a dry run. */
 export function applyReview(
-  { danger, warnings }: KubernetesReview,
+  { danger, doomed, warnings }: KubernetesReview,
   flags: { readonly controllersStopped: boolean; readonly dryRun: boolean },
   { stderr }: CommandContext,
 ): void {
   for (const warning of warnings) stderr.write(`${warning}\n`);
   if (danger === undefined || flags.controllersStopped) return;
-  const message = `${danger}; ${STOP_CONTROLLERS}`;
+  const message = `${danger}; ${doomed > 0 ? "to write it anyway, " : ""}${STOP_CONTROLLERS}`;
   if (!flags.dryRun) throw new ExitError("refused", `${message} (nothing was written)`);
   stderr.write(`${message}\n`);
+}
+
+/** Call this after the writes. Returns whether Kubernetes will keep all objects. */
+export function confirmKept({ doomed }: KubernetesReview, { stderr }: CommandContext): boolean {
+  if (doomed > 0)
+    stderr.write(
+      `do not start the controllers yet: Kubernetes would delete ${doomed === 1 ? "1 object" : `${doomed} objects`}, named above\n`,
+    );
+  return doomed === 0;
 }
 
 function dangerText(keys: readonly string[], kind: string): string | undefined {
@@ -157,7 +190,13 @@ function doomedIn(objects: Objects): Map<string, string> {
     else unreadableNames.add(key.slice(key.lastIndexOf("/") + 1));
     if (isTerminating) terminating.add(NAMESPACE_KEY.exec(key)?.[1]);
   }
-  const whyDoomed = ({ namespace, owners }: KubernetesObject): string | undefined => {
+  const whyDoomed = ({
+    isTerminating,
+    namespace,
+    owners,
+  }: KubernetesObject): string | undefined => {
+    // Kubernetes begins most deletions with a write, so the revision before the last one is too late.
+    if (isTerminating) return "its deletion had begun by then";
     if (terminating.has(namespace)) return `its namespace ${namespace} would be terminating`;
     if (owners.some(({ name, uid }) => living.has(uid) || unreadableNames.has(name))) return;
     const names = owners.map(({ kind, name, uid }) => `${kind} ${name} (uid ${uid})`);

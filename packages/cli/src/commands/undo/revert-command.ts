@@ -11,11 +11,17 @@ import { revisionOption } from "../client/given-revision.ts";
 import { printLines } from "../client/output.ts";
 import { keysText } from "../export/key-lines.ts";
 import { BACKUP_OPTION } from "./backup-option.ts";
-import { choosePlan, type PlanFlags, type Planning } from "./choose-plan.ts";
+import { choosePlan, noPlanError, type PlanFlags, type Planning } from "./choose-plan.ts";
 import { batchesOf, executePlan, unmetSteps } from "./execute-plan.ts";
 import { clusterSource } from "./key-source.ts";
-import { applyReview, CONTROLLERS_STOPPED_OPTION, KubernetesWrites } from "./kubernetes-guard.ts";
-import { planPath, type RevertPlan } from "./revert-plan.ts";
+import {
+  applyReview,
+  CONTROLLERS_STOPPED_OPTION,
+  confirmKept,
+  type KubernetesReview,
+  KubernetesWrites,
+} from "./kubernetes-guard.ts";
+import { planDirectory, planPath, type RevertPlan } from "./revert-plan.ts";
 import { type Step, stepText, valueOfStep } from "./revert-steps.ts";
 
 /** More lines would push the question's context off the screen. */
@@ -41,7 +47,7 @@ export const REVERT: CliCommand = defineCommand<RevertFlags>({
   about: [
     "Shows what it would do, and asks. Then it makes ordinary writes under your rights, so watchers see them, and they can be reverted too. Keys get their old values and flags.",
     "Stop the programs that own the keys first. Many keys take several transactions, so those programs could act on a revert that is half done, or go on with what they have cached.",
-    "It leaves keys with a lease or a lock, and keys that have changed since it looked, and lists them. It exits with 11 if a key has changed, or was permanent and is not restored.",
+    "It leaves keys with a lease or a lock, and keys that have changed since it looked, and lists them. It exits with 11 if a key has changed, was permanent and is not restored, or would be deleted by Kubernetes.",
     "After an interruption, the same command resumes its plan, if it still means the same revision and backup. Otherwise --resume does.",
   ],
   positionals: [
@@ -65,7 +71,7 @@ export const REVERT: CliCommand = defineCommand<RevertFlags>({
     resume: {
       type: "flag",
       settableBy: "flag",
-      doc: "Finishes the plan of an interrupted revert of these keys, instead of --to and --backup.",
+      doc: "Finishes the plan of an interrupted revert of these keys, instead of --to and --backup. Without a PREFIX, it lists the plans.",
     },
     controllersStopped: CONTROLLERS_STOPPED_OPTION,
     oneByOne: {
@@ -91,6 +97,8 @@ export const REVERT: CliCommand = defineCommand<RevertFlags>({
     },
   },
   async run(flags, context, prefixes) {
+    if (flags.resume && !flags.all && prefixes.length === 0)
+      throw await noPlanError(planDirectory(flags.planDir, context.environment));
     checkFlags(flags, prefixes);
     const selections = selectionsOf(prefixes, flags.exact);
     const connected = await connect(flags);
@@ -110,9 +118,14 @@ function selectionsOf(prefixes: readonly string[], isExact: boolean): Run["selec
 
 function checkFlags(flags: RevertFlags, prefixes: readonly string[]): void {
   fenceOf(flags);
+  if (flags.all && prefixes.join("") !== "")
+    throw new ExitError("usage", "give either a PREFIX or --all");
   // An empty variable in a script must not revert everything.
-  if (flags.all ? prefixes.join("") !== "" : prefixes.length === 0 || prefixes.includes(""))
-    throw new ExitError("usage", "give either a PREFIX that is not empty, or --all");
+  if (!flags.all && (prefixes.length === 0 || prefixes.includes("")))
+    throw new ExitError(
+      "usage",
+      "PREFIX is missing or empty; if a command was to print it, see why it has not",
+    );
   if (flags.all && flags.exact) throw new ExitError("usage", "--exact needs a key, not --all");
   const namesPast = (flags.to ?? flags.backup) !== undefined;
   if (flags.resume && namesPast)
@@ -151,26 +164,27 @@ async function connect(flags: RevertFlags): Promise<Pick<Run, "client" | "cluste
 
 async function revert(run: Run): Promise<ExitName> {
   const { cluster, context, flags, selections } = run;
-  const path = planPath(cluster, selections, flags.planDir, context.environment);
+  const path = planPath(cluster, selections, planDirectory(flags.planDir, context.environment));
   const plan = await choosePlan(run, path);
-  const isResumed = plan.path === path;
+  const isResumed = !plan.isDraft;
   try {
     const { counts } = plan.state;
     const writes = counts.create + counts.overwrite + counts.delete;
     const unrestored = await show(run, plan, writes);
-    if (writes > 0) await warnOfOwners(run, plan);
+    const review = writes > 0 ? await warnOfOwners(run, plan) : undefined;
     if (flags.dryRun || writes === 0) context.stderr.write("nothing was written\n");
     if (flags.dryRun) return "ok";
     if (writes > 0 && !flags.yes) await ask(run);
     if (writes > 0 && !isResumed) await plan.adopt(path);
     const changed = writes > 0 ? await execute(run, plan, writes, isResumed) : 0;
-    if (changed + unrestored === 0) return "ok";
-    context.stderr.write(
-      `the revert is incomplete: it has not restored ${keysText(changed + unrestored)}, listed above\n`,
-    );
-    return "conditionFailed";
+    if (changed + unrestored > 0)
+      context.stderr.write(
+        `the revert is incomplete: it has not restored ${keysText(changed + unrestored)}, listed above\n`,
+      );
+    const isKept = review === undefined || confirmKept(review, context);
+    return changed + unrestored === 0 && isKept ? "ok" : "conditionFailed";
   } finally {
-    if (plan.path !== path) await plan.remove();
+    if (plan.isDraft) await plan.remove();
   }
 }
 
@@ -206,15 +220,20 @@ async function show(
 }
 
 /** Only Kubernetes can be recognized, and held to this advice. */
-async function warnOfOwners({ client, context, flags }: Run, plan: RevertPlan): Promise<void> {
+async function warnOfOwners(
+  { client, context, flags }: Run,
+  plan: RevertPlan,
+): Promise<KubernetesReview> {
   const writes = new KubernetesWrites();
   // The objects that an earlier run has written may still be waiting for their owners.
   for await (const step of plan.steps())
     if (step.action !== "leave") writes.add(step.key, valueOfStep(step), step.action !== "create");
-  applyReview(await writes.review(clusterSource(client)), flags, context);
+  const review = await writes.review(clusterSource(client));
+  applyReview(review, flags, context);
   context.stderr.write(
     "stop the programs that own these keys first: they may act on a revert that is half done, or overwrite it with what they have cached\n",
   );
+  return review;
 }
 
 async function ask({ context, signal }: Run): Promise<void> {
@@ -257,19 +276,24 @@ async function execute(
     const state = isUntouched
       ? "nothing was written"
       : `${plan.state.done} of ${writes} keys are done; to finish the plan, give --resume in place of --to and --backup`;
-    const advice =
+    // The refusal of a quota ends with the fate of one transaction, which is not that of the revert.
+    const cause =
       code === "quota_exceeded"
-        ? "; a revert can need more than its result does, so raise that quota until it is done"
-        : "";
+        ? `${message.replace(/; nothing was written$/, "")}; a revert can need more than its result does, so raise that quota until it is done`
+        : message;
     throw new ExitError(
       signal.aborted ? "interrupted" : exitNameOf(thrown),
-      `${message}${advice} (${state})`,
+      `${cause} (${state})`,
       thrown,
     );
   } finally {
     bar.end();
   }
-  await plan.remove();
+  if (isResumed && changed > 0)
+    stderr.write(
+      `the plan may have the only copy of those values, so it stays in ${await plan.setAside()}\n`,
+    );
+  else await plan.remove();
   const { counts, seenRevision } = plan.state;
   stderr.write(
     `reverted ${keysText(writes - changed)}, and left ${changed + counts.leave}; to undo this, revert --to ${seenRevision}\n`,

@@ -14,12 +14,15 @@ import type { Selection } from "./key-source.ts";
 import type { Step } from "./revert-steps.ts";
 
 const FORMAT = 1;
+const DRAFT = "draft-of-";
 const [STEPS_FILE, STATE_FILE] = ["steps.ndjson", "state.json"];
 const WRITE_CHARACTERS: number = 256 * 1_024;
 
 export interface PlanHead {
   /** The options that named the past, as they were typed. */
   readonly request: string;
+  /** The arguments that named the keys, for people. Absent in a plan of 0.6.0. */
+  readonly keys?: string;
   /** Absent without a backup, and in a plan of 0.6.0. */
   readonly backupDigest?: string | undefined;
   readonly pastRevision: number;
@@ -44,16 +47,22 @@ interface PlanState extends PlanHead, Progress {
   readonly sha256: string;
 }
 
-/** The same keys of a cluster have one plan, so the same command finds it again. */
-export function planPath(
-  cluster: string,
-  selections: readonly [Selection, ...Selection[]],
+export function planDirectory(
   given: string | undefined,
   { HOME, LOCALAPPDATA, XDG_STATE_HOME }: Environment,
 ): string {
   const root = XDG_STATE_HOME || (HOME && join(HOME, ".local", "state")) || LOCALAPPDATA;
   const directory = given ?? (root && join(root, "caucus"));
   if (!directory) throw new ExitError("usage", "the plan needs --plan-dir, or the variable HOME");
+  return directory;
+}
+
+/** The same keys of a cluster have one plan, so the same command finds it again. */
+export function planPath(
+  cluster: string,
+  selections: readonly [Selection, ...Selection[]],
+  directory: string,
+): string {
   // One prefix keeps the name that 0.6.0 gave its plan.
   const [{ isExact, prefix }, other] = selections;
   const keys = isExact || other ? JSON.stringify(selections) : `\n${prefix}`;
@@ -79,7 +88,7 @@ export class RevertPlan {
     steps: AsyncIterable<Step>,
   ): Promise<RevertPlan> {
     const folder = await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-      .then(() => mkdtemp(join(dirname(path), `draft-of-${basename(path)}-`)))
+      .then(() => mkdtemp(join(dirname(path), `${DRAFT}${basename(path)}-`)))
       .catch((thrown: unknown) => cannotWrite(path, thrown));
     const counts = { create: 0, overwrite: 0, delete: 0, leave: 0 };
     const hash = createHash("sha256");
@@ -132,6 +141,10 @@ export class RevertPlan {
     return this.#path;
   }
 
+  get isDraft(): boolean {
+    return basename(this.#path).startsWith(DRAFT);
+  }
+
   get state(): PlanState {
     return this.#state;
   }
@@ -173,6 +186,13 @@ export class RevertPlan {
     const file = join(this.#path, STATE_FILE);
     await writePrivate(`${file}.new`, [JSON.stringify(this.#state)]);
     await rename(`${file}.new`, file);
+  }
+
+  /** Moves the plan to where no revert finds it, and returns the path of its steps. */
+  async setAside(): Promise<string> {
+    const folder = join(dirname(this.#path), `finished-${basename(this.#path)}-${this.madeAtMs}`);
+    await rename(this.#path, folder);
+    return join(folder, STEPS_FILE);
   }
 
   remove(): Promise<void> {
