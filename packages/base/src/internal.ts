@@ -12,4 +12,6 @@ export {
   setMemory,
 } from "./memory-sizes.ts";
 export { terminalText } from "./printable.ts";
+export { Semaphore } from "./semaphore.ts";
+export { TickBudget } from "./tick-budget.ts";
 export { parseU64 } from "./unsigned.ts";

@@ -1,4 +1,5 @@
 /** Limits how much input the connections of a port process in one turn of the event loop. */
+import { TickBudget } from "@caucus/base/internal";
 import type { Work } from "../core/session.ts";
 
 /** Decides when a connection is read. */
@@ -21,36 +22,21 @@ const CARRIED_CALLS_MAX = 64;
 
 /** Node.js reads up to 2 MiB from each connection in a turn, so a few could block it for seconds. */
 export class TurnPacer implements Pacer {
-  #calls = 0;
-  #isEndScheduled = false;
-  #waiting: (() => void)[] = [];
+  readonly #calls = new TickBudget(
+    TURN_CALLS_MAX,
+    (begin) => setImmediate(begin),
+    CARRIED_CALLS_MAX,
+  );
 
   allowance(): number {
-    return this.#calls < TURN_CALLS_MAX ? SHARE_CALLS_MAX : 0;
+    return this.#calls.isSpent ? 0 : SHARE_CALLS_MAX;
   }
 
   spent({ bytes, calls, items }: Work): void {
-    this.#calls += calls + items / ITEMS_PER_CALL + bytes / BYTES_PER_CALL;
-    if (this.#calls > CARRIED_CALLS_MAX) this.#scheduleEnd();
+    this.#calls.spend(calls + items / ITEMS_PER_CALL + bytes / BYTES_PER_CALL);
   }
 
   wait(resume: () => void): void {
-    this.#waiting.push(resume);
-    this.#scheduleEnd();
-  }
-
-  #scheduleEnd(): void {
-    if (this.#isEndScheduled) return;
-    this.#isEndScheduled = true;
-    setImmediate(() => {
-      const waiting = this.#waiting;
-      this.#isEndScheduled = false;
-      this.#calls = 0;
-      this.#waiting = [];
-      let served = 0;
-      while (served < waiting.length && this.allowance() > 0) waiting[served++]?.();
-      // Those that had no turn stay ahead of those that ask again.
-      this.#waiting = waiting.slice(served).concat(this.#waiting);
-    });
+    this.#calls.wait(resume);
   }
 }

@@ -135,7 +135,7 @@ export class RelayedRequests {
     if (isBlockingQuery(reply.request)) {
       const { crowd } = server.waits;
       raw.once("close", () => crowd.withdraw(begin));
-      crowd.enter(begin);
+      crowd.run(begin);
     } else begin();
     return raw;
   }

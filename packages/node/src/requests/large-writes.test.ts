@@ -14,6 +14,7 @@ class Harness {
   readonly routing: LeaderRouting = new LeaderRouting(() => this.route);
   readonly large: WriteQueue = new WriteQueue(this.deadlines, this.routing);
   readonly proposed: number[] = [];
+  readonly #ends: (() => void)[] = [];
 
   constructor(count: number) {
     this.routing.changed();
@@ -23,33 +24,43 @@ class Harness {
   }
 
   add(number: number, deadlineMs = 5_000): boolean {
-    return this.large.add(MIB, deadlineMs, () => this.proposed.push(number));
+    return this.large.add(MIB, deadlineMs, (_isOverdue, ended) => {
+      this.proposed.push(number);
+      this.#ends.push(ended);
+    });
+  }
+
+  endOldest(): void {
+    this.#ends.shift()?.();
   }
 }
 
 test("N67: few large writes are proposed at once, the others in their order as those end", () => {
-  const { large, proposed } = new Harness(10);
+  const harness = new Harness(10);
+  const { proposed } = harness;
   assert.deepEqual(proposed, [0, 1, 2, 3]);
-  large.ended(MIB);
+  harness.endOldest();
   assert.deepEqual(proposed.slice(4), [4]);
-  large.ended(MIB);
-  large.ended(MIB);
+  harness.endOldest();
+  harness.endOldest();
   assert.deepEqual(proposed.slice(5), [5, 6]);
 });
 
 test("N67: one above the limit goes alone, and a node that refuses all at once refuses all that wait", () => {
   const { large } = new Harness(0);
   const sizes: number[] = [];
+  let endFirst = () => {};
   const add = (bytes: number, isRefused: boolean): void => {
-    large.add(bytes, 5_000, () => {
+    large.add(bytes, 5_000, (_isOverdue, ended) => {
       sizes.push(bytes);
-      if (isRefused) large.ended(bytes);
+      if (isRefused) ended();
+      else endFirst = ended;
     });
   };
   add(8 * MIB, false);
   for (let count = 0; count < 60; count++) add(MIB, true);
   assert.deepEqual(sizes, [8 * MIB]);
-  large.ended(8 * MIB);
+  endFirst();
   assert.equal(sizes.length, 61);
 });
 
@@ -72,6 +83,6 @@ test("N67: nobody waits beyond the deadline, or here while another node leads", 
 test("N67: what waits is bounded", () => {
   const harness = new Harness(4 + 64);
   assert.equal(harness.add(68), false);
-  harness.large.ended(MIB);
+  harness.endOldest();
   assert.ok(harness.add(69));
 });

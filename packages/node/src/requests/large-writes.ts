@@ -5,9 +5,9 @@
  */
 
 import type { Clock } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
+import { MEMORY, Semaphore } from "@caucus/base/internal";
 import type { LeaderRouting, Route } from "../replica/leader-routing.ts";
-import type { Deadline, Deadlines } from "../runtime/deadlines.ts";
+import type { Deadlines } from "../runtime/deadlines.ts";
 
 const MIB = 1024 * 1024;
 
@@ -92,11 +92,11 @@ export class LargeWrites {
       const bytes = queues === undefined ? this.#longWriteBytes : data.length;
       const nowMs = this.#clock.monotonicMs();
       const overdueMs = nowMs + (deadlineMs - nowMs) * QUEUED_SHARE_MAX;
-      const release = (): void => {
-        queue.ended(bytes);
-        releaseEarlier();
-      };
-      const isTaken = queue.add(bytes, overdueMs, (isOverdue) => {
+      const isTaken = queue.add(bytes, overdueMs, (isOverdue, ended) => {
+        const release = (): void => {
+          ended();
+          releaseEarlier();
+        };
         if (!isOverdue && isWanted()) return next(release);
         release();
         refuse(isOverdue ? "overdue" : "unwanted");
@@ -115,78 +115,51 @@ export class LargeWrites {
 
 const NOTHING_HELD = (): void => undefined;
 
-interface Waiting {
-  readonly bytes: number;
-  readonly deadline: Deadline;
-  readonly propose: (isOverdue: boolean) => void;
-}
+/** Call `ended` when the write has been answered. */
+type Propose = (isOverdue: boolean, ended: () => void) => void;
 
 /** One lane of one class of sizes. */
 export class WriteQueue {
   readonly #deadlines: Deadlines;
   readonly #routing: LeaderRouting;
-  readonly #waiting = new Set<Waiting>();
+  readonly #proposed: Semaphore<Propose>;
+  /** The function that ends each wait. */
+  readonly #waiting = new Set<(isOverdue?: boolean) => void>();
   #waitingBytes = 0;
-  #proposedBytes = 0;
-  #isProposing: boolean = false;
   #isWatching: boolean = false;
-  readonly #proposedBytesMax: number;
 
-  constructor(
-    deadlines: Deadlines,
-    routing: LeaderRouting,
-    proposedBytesMax: number = PROPOSED_BYTES_MAX,
-  ) {
-    this.#proposedBytesMax = proposedBytesMax;
+  constructor(deadlines: Deadlines, routing: LeaderRouting, bytesMax: number = PROPOSED_BYTES_MAX) {
+    this.#proposed = new Semaphore(bytesMax);
     this.#deadlines = deadlines;
     this.#routing = routing;
   }
 
   /**
-   * Calls `propose` exactly once: immediately if there is room, otherwise when its turn comes, when
-   * another node becomes the leader or, with `isOverdue`, when `deadlineMs` (monotonic) passes,
-   * whichever is first. Call `ended` afterwards. Returns false, and never calls `propose`, if too
-   * many bytes are already waiting.
+   * Calls `propose` exactly once: immediately if it fits, otherwise when its turn comes, when another
+   * node becomes the leader or, with `isOverdue`, when `deadlineMs` (monotonic) passes, whichever is
+   * first. Returns false, and never calls `propose`, if too many bytes are already waiting.
    */
-  add(bytes: number, deadlineMs: number, propose: Waiting["propose"]): boolean {
-    if (this.#waiting.size === 0 && this.#hasRoomFor(bytes)) {
-      this.#proposedBytes += bytes;
-      propose(false);
+  add(bytes: number, deadlineMs: number, propose: Propose): boolean {
+    const ended = (): void => this.#proposed.release(propose);
+    const endWait = (isOverdue = false): void => {
+      if (!this.#waiting.delete(endWait)) return;
+      this.#deadlines.drop(deadline);
+      this.#waitingBytes -= bytes;
+      propose(isOverdue, ended);
+    };
+    if (this.#proposed.acquire(propose, endWait, bytes)) {
+      propose(false, ended);
       return true;
     }
-    if (this.#waitingBytes + bytes > MEMORY.writeQueue) return false;
-    const deadline = this.#deadlines.add(deadlineMs, () => this.#propose(waiting, true));
-    const waiting: Waiting = { bytes, deadline, propose };
-    this.#waiting.add(waiting);
+    if (this.#waitingBytes + bytes > MEMORY.writeQueue) {
+      ended();
+      return false;
+    }
+    const deadline = this.#deadlines.add(deadlineMs, () => endWait(true));
+    this.#waiting.add(endWait);
     this.#waitingBytes += bytes;
     this.#watch();
     return true;
-  }
-
-  /** Call when a proposed write has been answered. */
-  ended(bytes: number): void {
-    this.#proposedBytes -= bytes;
-    // If a write is refused immediately, this method is called again from within the loop below.
-    if (this.#isProposing) return;
-    this.#isProposing = true;
-    for (const waiting of this.#waiting) {
-      if (!this.#hasRoomFor(waiting.bytes)) break;
-      this.#propose(waiting);
-    }
-    this.#isProposing = false;
-  }
-
-  /** A single write always has room, however large it is. */
-  #hasRoomFor(bytes: number): boolean {
-    return this.#proposedBytes === 0 || this.#proposedBytes + bytes <= this.#proposedBytesMax;
-  }
-
-  #propose(waiting: Waiting, isOverdue = false): void {
-    if (!this.#waiting.delete(waiting)) return;
-    this.#deadlines.drop(waiting.deadline);
-    this.#waitingBytes -= waiting.bytes;
-    this.#proposedBytes += waiting.bytes;
-    waiting.propose(isOverdue);
   }
 
   /** As soon as another node leads, proposes all waiting writes: the new leader may have room. */
@@ -199,7 +172,7 @@ export class WriteQueue {
         if (this.#waiting.size > 0) this.#watch();
         return;
       }
-      for (const waiting of this.#waiting) this.#propose(waiting);
+      for (const endWait of this.#waiting) endWait();
     });
   }
 }

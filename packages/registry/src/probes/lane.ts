@@ -1,3 +1,5 @@
+import { Semaphore } from "@caucus/base/internal";
+
 interface Holder {
   readonly giveWay: () => void;
   isAsked: boolean;
@@ -6,14 +8,12 @@ interface Holder {
 
 /** A number of places. While somebody waits for one, a holder keeps its place for only one turn. */
 export class Lane {
-  readonly #places: number;
+  /** At most one waits for each check. */
+  readonly #slots: Semaphore<Holder>;
   readonly #turnMs: number;
-  readonly #holders = new Set<Holder>();
-  /** There is at most one for each check. */
-  readonly #waiting = new Set<() => void>();
 
   constructor(places: number, turnMs: number) {
-    this.#places = places;
+    this.#slots = new Semaphore(places);
     this.#turnMs = turnMs;
   }
 
@@ -27,45 +27,36 @@ export class Lane {
     work: () => Promise<Result>,
   ): Promise<Result | undefined> {
     if (signal.aborted) return Promise.resolve(undefined);
+    const holder: Holder = { giveWay, isAsked: false, hasHadTurn: false };
     return new Promise((resolve) => {
-      const leave = (): void => {
-        this.#waiting.delete(enter);
-        resolve(undefined);
-      };
+      const leave = (): void => resolve(void this.#slots.release(holder));
       const enter = (): void => {
         signal.removeEventListener("abort", leave);
-        resolve(this.#hold({ giveWay, isAsked: false, hasHadTurn: false }, work));
+        resolve(this.#hold(holder, work));
       };
       signal.addEventListener("abort", leave);
-      this.#waiting.add(enter);
-      this.#admit();
+      if (this.#slots.acquire(holder, enter)) enter();
+      else this.#preempt();
     });
   }
 
   async #hold<Result>(holder: Holder, work: () => Promise<Result>): Promise<Result> {
-    this.#holders.add(holder);
     const timer = setTimeout(() => {
       holder.hasHadTurn = true;
-      this.#admit();
+      this.#preempt();
     }, this.#turnMs);
     try {
       return await work();
     } finally {
       clearTimeout(timer);
-      this.#holders.delete(holder);
-      this.#admit();
+      this.#slots.release(holder);
     }
   }
 
-  #admit(): void {
-    for (const enter of this.#waiting) {
-      if (this.#holders.size >= this.#places) break;
-      this.#waiting.delete(enter);
-      enter();
-    }
-    // The oldest holders come first, and one gives way for each that waits.
-    let needed = this.#waiting.size;
-    for (const holder of this.#holders) {
+  /** The oldest holders come first, and one gives way for each that waits. */
+  #preempt(): void {
+    let needed = this.#slots.waiting;
+    for (const holder of this.#slots.holders()) {
       if (needed-- === 0 || !holder.hasHadTurn) break;
       if (!holder.isAsked) holder.giveWay();
       holder.isAsked = true;

@@ -3,6 +3,7 @@
  * read, and equal requests share one answer (docs/design/long-answers.md).
  */
 import { assert } from "@caucus/base";
+import { TickBudget } from "@caucus/base/internal";
 import type { Budgets } from "../memory/budgets.ts";
 import {
   AnswerMemory,
@@ -12,12 +13,16 @@ import {
   type Recipient,
   SLOT_BYTES,
 } from "./answer-memory.ts";
-import { SendPacer, TURN_BYTES } from "./send-pacer.ts";
 
 /** An answer of this size needs no reservation: the number of requests bounds their total. */
 const UNCOUNTED_BYTES: number = 16 * 1_024;
 const SHORT_PAGE_BYTES: number = 64 * 1_024;
 const CACHED_MAX = 2_000;
+/** A socket takes this much in about a quarter of a millisecond. */
+const TURN_BYTES: number = 256 * 1_024;
+/** Where other work makes the ticks long, long answers keep a share of about this many bytes per ms. */
+const BYTES_PER_MS: number = 64 * 1_024;
+const TURN_BYTES_MAX: number = 1_024 * 1_024;
 
 export interface Built extends Pieces {
   /** The latest revision when it was read. */
@@ -57,7 +62,12 @@ interface Finished {
 
 export class LongAnswers {
   readonly #budgets: Budgets;
-  readonly #pacer = new SendPacer();
+  /** H150: what all long answers together write in a tick, because another client's put takes several. */
+  readonly #sentBytes = new TickBudget(TURN_BYTES, (begin) => {
+    const beganMs = performance.now();
+    const share = (): number => (performance.now() - beganMs) * BYTES_PER_MS;
+    setImmediate(() => begin(Math.max(TURN_BYTES, Math.min(share(), TURN_BYTES_MAX))));
+  });
   readonly #building = new Map<string, Promise<unknown>>();
   readonly #sending = new Map<string, Finished>();
   /** Oldest first. */
@@ -174,7 +184,7 @@ export class LongAnswers {
   ): AsyncGenerator<Uint8Array> {
     for await (const piece of rest === undefined ? pieces : streamed(pieces, rest, memory)) {
       for (const part of cut(piece)) {
-        await this.#pacer.admit(part.length);
+        await new Promise<void>((send) => this.#sentBytes.run(send, part.length));
         memory.check();
         yield part;
       }

@@ -1,14 +1,16 @@
 import { CaucusError } from "@caucus/base";
+import { TickBudget } from "@caucus/base/internal";
 import type { ReadOptions } from "@caucus/node";
 import { ASKS_OTHERS_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
 import { drainOf } from "../admission/certificate-drain.ts";
 import type { OpenAnswer } from "../http/exchange.ts";
 import type { ServerConfig } from "../options.ts";
-import { CrowdPacer } from "./crowd-pacer.ts";
 import { LeaderContact } from "./leader-contact.ts";
 import { Sights } from "./sights.ts";
 
 const CUT_OFF_MS = 2_000;
+/** About 10 ms of work. */
+const CROWD_GROUP_SIZE = 64;
 const NEW_SIGHT = "the rights have changed";
 
 /** What a request needs of its member's contact with the leader. A local read needs none. */
@@ -33,7 +35,11 @@ interface Host {
 /** H156: every wait of a request ends with its time, its client, the server, and its member's leader. */
 export class Waits {
   readonly contact: LeaderContact;
-  readonly crowd: CrowdPacer;
+  /**
+   * H183: lets a crowd of waits go on in small groups, each behind the work that is queued by then. So a
+   * write overtakes the crowd that the last one has woken. The limits on waits bound this queue.
+   */
+  readonly crowd: TickBudget;
   readonly #stopping: AbortSignal;
   readonly #sights: Sights;
   /** A signal would search the list of its listeners for each that comes or goes. */
@@ -44,7 +50,9 @@ export class Waits {
 
   constructor({ config, stopping }: Host) {
     this.contact = new LeaderContact(config.service, config.cutOffMs ?? CUT_OFF_MS, stopping);
-    this.crowd = new CrowdPacer(config.slices);
+    this.crowd = new TickBudget(CROWD_GROUP_SIZE, (begin) =>
+      setImmediate(() => config.slices.run("ordinary", () => begin())),
+    );
     this.#stopping = stopping;
     this.#sights = new Sights(
       () => config.access?.auth.version ?? config.registry?.rightsVersion?.(),
@@ -94,7 +102,7 @@ export class Waits {
       forget?.();
       this.#ends.delete(end);
       answer.off("close", end);
-      await new Promise<void>((goOn) => this.crowd.enter(goOn));
+      await new Promise<void>((goOn) => this.crowd.run(goOn));
     }
   }
 

@@ -1,4 +1,5 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { Semaphore } from "@caucus/base/internal";
 import type { RevisionMessage, WatchMessage } from "@caucus/node";
 import { rightsOf, standingOf } from "@caucus/node/internal";
 import type { MemoryBudget, WatchStream } from "@caucus/server";
@@ -9,7 +10,6 @@ import { encode, sent } from "../../calls/method.ts";
 import { WatchResponseSchema } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { encodeEvents } from "./event-writer.ts";
-import { Turns } from "./turns.ts";
 
 /**
  * The events of one revision are one message of about this size at most, unless the watch takes
@@ -46,8 +46,8 @@ export class WatchWriter {
   readonly #parts: ServiceParts;
   readonly #exchange: Exchange;
   readonly #budget: MemoryBudget;
-  readonly #parting = new Turns<OpenWatch>();
-  readonly #joining: Turns<OpenWatch>;
+  readonly #parting = new Semaphore<OpenWatch>(1);
+  readonly #joining: Semaphore<OpenWatch>;
   #parted: Parted | undefined;
   /** Messages with events that wait for the client, and what waits for them. */
   #unread = 0;
@@ -59,7 +59,11 @@ export class WatchWriter {
    * All streams share `joining`. If several joined parts at once, they could use up the memory before
    * any had its last part.
    */
-  constructor(parts: ServiceParts, { caller, exchange }: CallContext, joining: Turns<OpenWatch>) {
+  constructor(
+    parts: ServiceParts,
+    { caller, exchange }: CallContext,
+    joining: Semaphore<OpenWatch>,
+  ) {
     this.#budget = parts.server.budgets.of[standingOf(rightsOf(caller))].events;
     this.#parts = parts;
     this.#exchange = exchange;
@@ -75,12 +79,12 @@ export class WatchWriter {
   mustWait(watch: OpenWatch, message: WatchMessage, resume: () => void): boolean {
     if (message.kind !== "events" || message.isLast)
       return this.#parted?.watch !== watch && this.defers(resume);
-    if (!this.#parting.take(watch, resume)) return true;
+    if (!this.#parting.acquire(watch, resume)) return true;
     this.#parted ??= { watch, joined: [], bytes: 0, reservations: [], after: [] };
     if (watch.takesFragments) return false;
     // A client that does not read must not have the turn that all others wait for.
     if (this.#unread > 0) this.#afterUnread = resume;
-    if (this.#unread > 0 || !this.#joining.take(watch, resume)) return true;
+    if (this.#unread > 0 || !this.#joining.acquire(watch, resume)) return true;
     return this.#lacksMemory(this.#parted, encodeEvents(message).length, resume);
   }
 
@@ -165,7 +169,7 @@ export class WatchWriter {
       this.#parted = undefined;
       for (const waiting of parted.after) waiting();
     }
-    this.#joining.leave(watch);
-    this.#parting.leave(watch);
+    this.#joining.release(watch);
+    this.#parting.release(watch);
   }
 }

@@ -1,4 +1,6 @@
 /** The watches on one stream of a client. */
+
+import { Semaphore } from "@caucus/base/internal";
 import { compareBytes, rangeOf } from "@caucus/kv";
 import { onKeys, type WatchEnd, type WatchMessage, type WatchRequest } from "@caucus/node";
 import type { WatchOutlet } from "@caucus/server";
@@ -14,7 +16,6 @@ import { positive, selectionOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { encodeEvents } from "./event-writer.ts";
 import { Progress } from "./progress.ts";
-import { Turns } from "./turns.ts";
 import { JOINED_BYTES_MAX, type OpenWatch, WatchWriter } from "./watch-writer.ts";
 
 /** The id of an answer that is about no single watch. */
@@ -25,7 +26,7 @@ const FIRST_KEY: Uint8Array = Uint8Array.of(0);
 const TOO_LARGE = `caucus: the events of one revision have more than ${JOINED_BYTES_MAX} bytes; watch with fragment`;
 
 export function watchMethod(parts: ServiceParts): Method {
-  const joining = new Turns<OpenWatch>();
+  const joining = new Semaphore<OpenWatch>(1);
   return duplex(Watch.method.watch, { paths: ["watch"], access: "credential" }, (call) =>
     new Watches(parts, call, joining).serve(),
   );
@@ -40,7 +41,7 @@ class Watches {
   #nextId = 0n;
   #hasLastRequest = false;
 
-  constructor(parts: ServiceParts, call: CallContext, joining: Turns<OpenWatch>) {
+  constructor(parts: ServiceParts, call: CallContext, joining: Semaphore<OpenWatch>) {
     const { member } = parts;
     const writer = new WatchWriter(parts, call, joining);
     this.#parts = parts;
