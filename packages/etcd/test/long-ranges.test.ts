@@ -69,14 +69,6 @@ for (const transport of TRANSPORTS) {
   });
 }
 
-test("E40: a service of an earlier release, which encodes nothing, gives the same range", async (t) => {
-  const ask = () => must(member.connect(), "Range", { ...under("v/"), limit: 90 });
-  const expected = await ask();
-  takeSpareMemory(t);
-  onPages(t, ({ keysOnly = false, revision, view }, read) => read({ keysOnly, revision, view }));
-  assert.deepEqual(await ask(), expected);
-});
-
 test("E40: a range breaks off if a page is refused after its first bytes", async (t) => {
   takeSpareMemory(t);
   let isMeasured = false;

@@ -191,7 +191,7 @@ class HttpApplicant implements Applicant {
 
   #accept(caller: Caller | undefined): Standing | Promise<Standing> {
     const { request } = this.#reply;
-    if (caller !== undefined) request.caller = caller;
+    if (caller !== undefined) request.caller = caller as FastifyRequest["caller"];
     return standingOfRequest(request, this.#port.config, this.#port.relays !== undefined);
   }
 }

@@ -277,7 +277,7 @@ async function registerRoutes(
   registerClusterRoutes(typed, context);
   registerEventRoutes(typed, context, feed);
   registerMemberRoutes(typed, context);
-  registerReportRoute(typed, context.administration);
+  registerReportRoute(typed, server.member);
   registerDashboard(app, config);
   registerAdminRoutes(typed, context);
   registerSecretRoutes(typed, context);

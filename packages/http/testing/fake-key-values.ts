@@ -1,3 +1,4 @@
+import type { MemberStore } from "@caucus/node/internal";
 import type { KeyValues, Leases, WriteOptions } from "@caucus/node";
 import type { FakeMembers } from "./fake-membership.ts";
 
@@ -12,7 +13,7 @@ export function fakeKeyValues(
   state: FakeMembers,
   seen: SeenOptions,
   requireCluster: (outcome?: "not_applied") => void,
-): KeyValues & Leases {
+): KeyValues & Leases & Pick<MemberStore, "runTask"> {
   return {
     async write(command, writeOptions) {
       seen.write = writeOptions;

@@ -9,13 +9,12 @@ export {
   roleNameProblem,
 } from "@caucus/kv/internal";
 export { type CallerRights, may, rightsOf } from "./api/caller.ts";
-export {
-  type ConsulReads,
-  type ConsulSessionListing,
-  type ConsulSessionQuery,
-  consulReadsOf,
-  type ListedConsulSession,
-} from "./api/consul-reads.ts";
+export type {
+  ConsulReads,
+  ConsulSessionListing,
+  ConsulSessionQuery,
+  ListedConsulSession,
+} from "./api/member/consul-reads.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
 export type { RequestTicket } from "./api/kv-service.ts";
 export { folderEnd, keyText } from "./api/load/folders.ts";
@@ -29,6 +28,8 @@ export {
   type TrafficRow,
   type UsageRow,
 } from "./api/load/reports.ts";
+export type { MemberApi, MemberCaller, MemberStore } from "./api/member/member-api.ts";
+export { memberApiOf } from "./api/member/released-service.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
@@ -58,6 +59,5 @@ export {
   RETRY_FOR_HEADER,
   TRY_ANOTHER_HEADER,
 } from "./requests/agent-headers.ts";
-export { runTask } from "./requests/run-task.ts";
 export type { PageEncoding, PageFormat } from "./runtime/page-format.ts";
 export { Readers, runInPlace } from "./runtime/readers.ts";

@@ -8,7 +8,7 @@ import {
   uncheckedCaller,
   type WatchRequest,
 } from "@caucus/node";
-import { rightsOf, standingOf } from "@caucus/node/internal";
+import { type MemberApi, memberApiOf, rightsOf, standingOf } from "@caucus/node/internal";
 import type { Call } from "./admission/call.ts";
 import { HostNames } from "./admission/host-names.ts";
 import { ProbeLane } from "./admission/probe-lane.ts";
@@ -34,6 +34,8 @@ export class Server {
   readonly config: ServerConfig;
   /** Checks no rights. On an agent, it refuses every call. */
   readonly service: typeof REFUSED_WITHOUT_RAFT;
+  /** @internal The same service, as the adapters use it. */
+  readonly member: MemberApi;
   /** The caller of all clients if the node has no secret. */
   readonly anybody: Caller | undefined;
   readonly hostNames: HostNames;
@@ -61,7 +63,8 @@ export class Server {
     this.config = resolveServerConfig(options);
     const { access, audit, bodyLimitBytes, jwt, logger, security, service, slices } = this.config;
     this.service = hasRaft(service) ? service : REFUSED_WITHOUT_RAFT;
-    this.anybody = security === undefined ? uncheckedCaller(this.service) : undefined;
+    this.member = memberApiOf(this.service);
+    this.anybody = security === undefined ? uncheckedCaller(this.member) : undefined;
     this.hostNames = new HostNames(options.hosts ?? []);
     this.budgets = createBudgets(bodyLimitBytes ?? REQUEST_BYTES_MAX, logger);
     this.lane = new ProbeLane(slices);

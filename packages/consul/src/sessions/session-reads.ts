@@ -1,7 +1,7 @@
 /** `session/info`, `list` and `node`. All sessions have one index. An agent passes these requests on. */
 import { Readable } from "node:stream";
 import type { ReadOptions, RequiredPermission } from "@caucus/node";
-import { type ConsulSessionListing, consulReadsOf, may } from "@caucus/node/internal";
+import { type ConsulSessionListing, may } from "@caucus/node/internal";
 import { foldCase } from "@caucus/registry";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import { invalid } from "@caucus/server/internal/http";
@@ -26,7 +26,7 @@ type Read = (options: ReadOptions) => Promise<ConsulSessionListing>;
 export function registerSessionReads(routes: ConsulRoutes, context: ConsulContext): void {
   const route = { config: {}, takes: OF_BLOCKING };
   routes.add("GET session/info/*", route, async (call) => {
-    const [id, reads] = [idIn(call), consulReadsOf(call.request.caller.keyValues)];
+    const [id, reads] = [idIn(call), call.request.caller.keyValues.consul];
     const { sessions } = await readAsAsked(call, context, (options) =>
       reads.session(id, 0, options),
     );
@@ -75,7 +75,7 @@ async function visiblePage(
   { after, node }: Readonly<Record<"after" | "node", string | undefined>>,
   options: ReadOptions,
 ): Promise<ConsulSessionListing> {
-  const reads = consulReadsOf(call.request.caller.keyValues);
+  const reads = call.request.caller.keyValues.consul;
   const empty = await reads.session(NO_SESSION, 0, options);
   if (aclOf(call)?.spelled.session.read.length === 0) return empty;
   const sessions: ConsulSessionListing["sessions"][number][] = [];
@@ -110,7 +110,7 @@ async function readAsAsked(
       async (signal) => {
         // The sessions of others wake the query only if its answer has several pages.
         for (let seen = first; !signal.aborted; ) {
-          await consulReadsOf(request.caller.keyValues).sessionsChanged(seen.index, signal);
+          await request.caller.keyValues.consul.sessionsChanged(seen.index, signal);
           seen = await read({ consistency: "local" }).then(outlineOf);
           if (seen.hasMore || seen.ids !== first.ids) return;
         }

@@ -2,7 +2,7 @@
 import { CaucusError } from "@caucus/base";
 import { TO_HAVE_LEASES } from "@caucus/kv";
 import { isSessionId, leaseOfSession, subjectsOfLease } from "@caucus/kv/internal";
-import { consulReadsOf, may } from "@caucus/node/internal";
+import { may } from "@caucus/node/internal";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import { invalid, quote, registryOf } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
@@ -88,7 +88,7 @@ async function renew(call: ConsulCall, { config }: ConsulContext): Promise<objec
   await leases.renewLease(lease, options).catch((thrown: unknown) => {
     throw CaucusError.from(thrown).reason === "unknown_lease" ? gone() : thrown;
   });
-  const { sessions } = await consulReadsOf(keyValues).session(id, 0, {
+  const { sessions } = await keyValues.consul.session(id, 0, {
     timeoutMs: ELECTION_WAIT_MS,
     dependsOn: (state) => subjectsOfLease(state, lease),
   });

@@ -8,7 +8,7 @@ import {
   type RestrictedTxn,
 } from "@caucus/kv/internal";
 import { COMMAND_BYTES_MAX, type KeyEntry, onKeys } from "@caucus/node";
-import { consulReadsOf, may } from "@caucus/node/internal";
+import { may } from "@caucus/node/internal";
 import { readJsonBody } from "@caucus/server/internal/http";
 import { aclOf } from "../calls/acl-checks.ts";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
@@ -93,7 +93,7 @@ async function run(
 ): Promise<{ readonly outcomes: readonly ConsulOutcome[]; readonly meta?: object }> {
   const { operations, readable } = txn;
   if (!operations.every(onlyReads)) return writeTxn(call, context, operations, readable);
-  const reads = consulReadsOf(call.request.caller.keyValues);
+  const reads = call.request.caller.keyValues.consul;
   const options = { ...readOptionsOf(call), room: call.request.room };
   const result = await whileLed(call, options, () => reads.transact(txn, options));
   tellIndex(call, context, result.revision);

@@ -172,7 +172,7 @@ export class RelayedRequests {
       request.ticket.connection,
       isOfAgent(request) ? OF_AGENT : "credential",
     );
-    request.caller = await this.#parts.server.authenticate(request.call);
+    request.caller = (await this.#parts.server.authenticate(request.call)) as Request["caller"];
     request.standing = standingOf(rightsOf(request.caller));
     return request.standing;
   }
@@ -181,7 +181,7 @@ export class RelayedRequests {
     const { anybody, budgets } = this.#parts.server;
     const request: Request = reply.request;
     const handle = (): Promise<unknown> => route.handle(request, reply);
-    request.caller = anybody ?? request.caller;
+    request.caller = (anybody as Request["caller"]) ?? request.caller;
     request.room = new AnswerRoom(reply, budgets, handle);
     request.body = route.readBody?.(request.body as Buffer);
     return handle();

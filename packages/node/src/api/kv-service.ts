@@ -16,14 +16,12 @@ import type {
   TransactResult,
   Txn,
 } from "@caucus/kv";
-import type { Throttle } from "@caucus/kv/internal";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { WorkOwner } from "../runtime/fair-queue.ts";
 import type { PageEncoding } from "../runtime/page-format.ts";
-import type { Readers, ReadTask } from "../runtime/readers.ts";
+import type { Readers } from "../runtime/readers.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
 import type { Leases } from "./lease-service.ts";
-import type { TrafficQuery } from "./load/reports.ts";
 import type { MemberSurvey } from "./member-report.ts";
 
 /**
@@ -107,7 +105,7 @@ export interface ListOptions extends ReadOptions {
         readonly isAnew?: boolean;
       }
     | undefined;
-  /** @internal A service that knows this option returns `encoded`, and no `entries`. */
+  /** @internal The page is returned as `encoded`, without `entries`. */
   readonly encoding?: PageEncoding | undefined;
   /** @internal The page ends before it has more bytes than this, or than `LIST_BYTES_MAX`, but has one record. */
   readonly bytesMax?: number | undefined;
@@ -372,12 +370,6 @@ export interface KeyValues {
    * `invalid_argument`, `overloaded` if too many watches are open, or `unavailable`.
    */
   watch(request: WatchRequest, sink: WatchSink): KeyWatch;
-  /** @internal Runs a read of many steps behind the read barrier. Only a member has this. */
-  runTask?<Input, Result>(
-    task: ReadTask<Input, Result>,
-    input: Input,
-    options: TaskOptions,
-  ): Promise<Result>;
 }
 
 export interface TaskOptions extends Omit<ReadOptions, "revision"> {
@@ -417,10 +409,6 @@ export interface ClusterAdministration {
   explain(): Promise<Explanation>;
   /** Asks every member about itself. Takes a second at most, and needs no leader. */
   survey?(): Promise<readonly MemberSurvey[]>;
-  /** @internal Like `survey`, with the traffic in each report. */
-  surveyTraffic?(query: TrafficQuery): Promise<readonly MemberSurvey[]>;
-  /** @internal From the local state; empty while the node serves nothing. */
-  throttles?(): readonly Throttle[];
   /**
    * Deletes log entries up to `upTo`. The default, which is also the maximum, is the last entry
    * that is both applied and durable on this node. Returns the index up to which entries have been

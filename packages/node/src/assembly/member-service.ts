@@ -60,6 +60,7 @@ import type {
   LeaseRenewal,
 } from "../api/lease-service.ts";
 import type { TrafficQuery } from "../api/load/reports.ts";
+import { OWN_SERVICES } from "../api/member/member-api.ts";
 import type { MemberSurvey } from "../api/member-report.ts";
 import { checkLease, leaseListing, leaseReading, unknownLease } from "../leases/lease-reads.ts";
 import { Renewals } from "../leases/renewals.ts";
@@ -112,6 +113,7 @@ export class MemberService implements KvService {
   readonly #longReads: LongReads;
 
   constructor(parts: MemberServiceParts) {
+    OWN_SERVICES.add(this);
     this.#parts = parts;
     this.#reads = new FreshReads({ ...parts, require: () => this.#require(undefined) });
     this.#longReads = new LongReads({ ...parts, require: () => this.#require(undefined) });

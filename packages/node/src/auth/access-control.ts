@@ -15,6 +15,8 @@ import {
 import { hasEtcdUsers, subjectsOfRights } from "@caucus/kv/internal";
 import type { KeyValues, ReadOptions, WriteResult } from "../api/kv-service.ts";
 import type { Leases } from "../api/lease-service.ts";
+import type { MemberStore } from "../api/member/member-api.ts";
+import { memberApiOf } from "../api/member/released-service.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { ExpiringCredentials } from "./expiring-credentials.ts";
 import { Holds } from "./holds.ts";
@@ -37,6 +39,8 @@ export interface AccessControlParts extends Pick<NodeContext, "clock" | "signal"
 export class AccessControl {
   /** Checks no rights. */
   readonly service: KeyValues & Leases;
+  /** @internal The same service. */
+  readonly store: MemberStore;
   readonly holds: Holds;
   readonly meters: UserMeters;
   /** @internal */
@@ -52,6 +56,7 @@ export class AccessControl {
   constructor(parts: AccessControlParts) {
     this.#parts = parts;
     this.service = parts.service;
+    this.store = memberApiOf(parts.service);
     this.holds = new Holds(parts, () => this.auth.version);
     this.meters = new UserMeters(parts.clock);
   }

@@ -5,7 +5,7 @@ import {
   requiredPermissions,
 } from "@caucus/kv";
 import { leaseOfSession, ofAcl } from "@caucus/kv/internal";
-import type { ConsulReads, ListedConsulSession } from "../api/consul-reads.ts";
+import type { ConsulReads, ListedConsulSession } from "../api/member/consul-reads.ts";
 import type { ReadOptions } from "../api/kv-service.ts";
 
 /** How many keys of a session are searched for one that the client may know. */

@@ -25,7 +25,7 @@ import {
 } from "@caucus/kv";
 import { covers } from "@caucus/kv/internal";
 import type { Caller, KeyUse } from "../api/caller.ts";
-import { type ConsulReads, consulReadsOf } from "../api/consul-reads.ts";
+import type { ConsulReads } from "../api/member/consul-reads.ts";
 import type {
   KeyWatch,
   PartialWatch,
@@ -54,6 +54,7 @@ import type {
   LeaseRenewal,
   Leases,
 } from "../api/lease-service.ts";
+import type { MemberStore } from "../api/member/member-api.ts";
 import {
   type CheckedWriteOptions,
   checkedCommand,
@@ -61,7 +62,6 @@ import {
   overheadBytes,
   transactResult,
 } from "../requests/commands.ts";
-import { runTask } from "../requests/run-task.ts";
 import type { ReadTask } from "../runtime/readers.ts";
 import type { AccessControl } from "./access-control.ts";
 import { checkedConsulReads } from "./checked-consul-reads.ts";
@@ -90,18 +90,18 @@ interface Authorizer extends Pick<Caller, "hold" | "require"> {
 
 export class CheckedService implements KeyValues, Leases {
   readonly #access: AccessControl;
-  readonly #service: KeyValues & Leases;
+  readonly #service: MemberStore;
   readonly #authorizer: Authorizer;
 
   constructor(access: AccessControl, authorizer: Authorizer) {
     this.#access = access;
-    this.#service = access.service;
+    this.#service = access.store;
     this.#authorizer = authorizer;
   }
 
   get consul(): ConsulReads {
     const { principal } = this.#authorizer;
-    return checkedConsulReads(consulReadsOf(this.#service), {
+    return checkedConsulReads(this.#service.consul, {
       read: (demands, read) => this.#read(demands, read),
       recent: (options) => this.#recent(options),
       check: (demands) => this.#authorizer.check(demands),
@@ -179,7 +179,7 @@ export class CheckedService implements KeyValues, Leases {
     options: TaskOptions,
   ): Promise<Result> {
     return this.#read(options.range ? [onKeys("read", options.range)] : [], () =>
-      runTask(this.#service, task, input, this.#recent(options)),
+      this.#service.runTask(task, input, this.#recent(options)),
     );
   }
 
@@ -278,11 +278,7 @@ export class CheckedService implements KeyValues, Leases {
       toHave("leases:manage"),
       onKeys("read", { from: new Uint8Array(0), to: undefined }),
     ];
-    return this.#read(demands, () => {
-      const listing = this.#service.listLocks?.(after, limit, options);
-      if (listing !== undefined) return listing;
-      throw new CaucusError("unavailable", "only a member can answer this");
-    });
+    return this.#read(demands, () => this.#service.listLocks(after, limit, options));
   }
 
   /** The read may bring this node up to date, so the second look is the one that counts. */

@@ -19,7 +19,7 @@ import type {
   ConsulSessionQuery,
   ListedConsulSession,
   TxnReadOptions,
-} from "../api/consul-reads.ts";
+} from "../api/member/consul-reads.ts";
 import type { ReadOptions } from "../api/kv-service.ts";
 import { commandError } from "../api/refusals.ts";
 import { checkLimit } from "../replica/state-reads.ts";

@@ -1,5 +1,4 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
-import { CaucusError } from "@caucus/base";
 import { compareBytes, LIST_BYTES_MAX } from "@caucus/kv";
 import type { KeyListing, KeyRange, KeyValues, ListOptions } from "@caucus/node";
 import { type PageEncoding, SMALL_PAGE_KEYS } from "@caucus/node/internal";
@@ -34,8 +33,6 @@ export class PagedList<Page> {
   #options: ListOptions;
   #isBegun = false;
   #isNextDead = false;
-  /** A service that was written for an earlier release ignores `encoding`. */
-  #canEncode = false;
 
   /** A list with `memory` reads locally, so its request must have passed the read barrier. */
   constructor(source: ListSource<Page>, memory?: AnswerMemory) {
@@ -114,8 +111,7 @@ export class PagedList<Page> {
 
   /** A further pass over what is left of this list, whose format needs only the sizes of the values. */
   heads<Other>(encoding: PageEncoding<never, Other>): PagedList<Other> {
-    const keysOnly = this.#canEncode || this.#options.keysOnly === true;
-    const options = { ...this.#options, revision: this.revision, keysOnly };
+    const options = { ...this.#options, revision: this.revision, keysOnly: true };
     const limit = this.#limit - this.keys;
     const heads = new PagedList({ ...this.#source, options, limit, encoding }, this.#memory);
     heads.next = this.next;
@@ -128,16 +124,9 @@ export class PagedList<Page> {
    */
   async countRest(isWanted: () => boolean, isAnew = false): Promise<number> {
     const options = { keysOnly: true, count: { isWanted, isAnew }, view: undefined };
-    let count = 0;
-    // A service that was written for an earlier release does not count, and is asked for all keys.
-    for (let from = this.next; from !== undefined; ) {
-      if (!isWanted()) throw new CaucusError("aborted", "the client has gone");
-      const page: KeyListing = await this.#list(from, Math.min(count + 1, LIST_LIMIT_MAX), options);
-      if (page.count !== undefined) return count + page.count;
-      count += page.entries.length;
-      from = page.next;
-    }
-    return count;
+    return this.next === undefined
+      ? 0
+      : ((await this.#list(this.next, 1, options)).count as number);
   }
 
   /** The first page comes in an array, so that the generator does not keep it in memory. */
@@ -154,10 +143,7 @@ export class PagedList<Page> {
     const { encoded, entries } = await this.#advance(limit, asked);
     this.keys += encoded?.keys ?? entries.length;
     if (this.#isNextDead && this.isDone) await this.#skipDeadKeys();
-    this.#canEncode = encoded !== undefined;
-    if (encoded !== undefined || encoding === undefined) return (encoded?.page ?? entries) as Page;
-    const valueBytes = entries.map(({ record }) => record.value.length);
-    return encoding.format.run(entries, encoding.argument as never, valueBytes);
+    return (encoded?.page ?? entries) as Page;
   }
 
   /** E41: a page can end at a key that did not exist at the revision, and no other key need follow. */

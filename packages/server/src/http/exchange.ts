@@ -4,8 +4,7 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
-import type { Caller } from "@caucus/node";
-import type { Standing } from "@caucus/node/internal";
+import type { MemberCaller, Standing } from "@caucus/node/internal";
 import type { Call } from "../admission/call.ts";
 import type { Ticket } from "../admission/ticket.ts";
 import type { Channel } from "../memory/memory-pool.ts";
@@ -33,7 +32,7 @@ export interface RouteRequest {
   readonly ws?: boolean;
   readonly ticket: Ticket;
   readonly call: Call | undefined;
-  readonly caller: Caller;
+  readonly caller: MemberCaller;
   readonly standing: Standing;
 }
 

@@ -1,6 +1,5 @@
 /** What a route declares about itself, and what the hooks of `@caucus/http` give its requests. */
-import type { Caller } from "@caucus/node";
-import type { Standing } from "@caucus/node/internal";
+import type { MemberCaller, Standing } from "@caucus/node/internal";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Access, Call } from "../admission/call.ts";
 import type { Ticket } from "../admission/ticket.ts";
@@ -64,7 +63,7 @@ declare module "fastify" {
   }
   interface FastifyRequest {
     /** The only way to keys and leases. Public routes have none. */
-    caller: Caller;
+    caller: MemberCaller;
     /** Known before the body is read. */
     standing: Standing;
     /** Use `callOf`. */

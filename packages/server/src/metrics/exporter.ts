@@ -1,6 +1,7 @@
 import { assert, type RoomCounts } from "@caucus/base";
 import { MEMORY } from "@caucus/base/internal";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
+import { memberApiOf } from "@caucus/node/internal";
 import { Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
 import type { Budgets } from "../memory/budgets.ts";
@@ -59,7 +60,7 @@ export class Exporter {
       this.series("caucus").gauge(
         "throttled_callers",
         "Callers that an operator has throttled.",
-        () => service.throttles?.().length ?? 0,
+        () => memberApiOf(service).throttles().length,
       );
     }
     if (metrics !== undefined) {

@@ -1,6 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import type { ClusterAdministration } from "@caucus/node";
-import type { Standing } from "@caucus/node/internal";
+import type { MemberApi, Standing } from "@caucus/node/internal";
 import type { ClientCounts } from "../admission/call-slots.ts";
 import type { ProbeLane } from "../admission/probe-lane.ts";
 import type { RateLimit, RateLimiter, RateVerdict } from "../admission/rate-limiter.ts";
@@ -36,7 +35,7 @@ export interface Applicant {
 
 interface AdmissionParts {
   readonly config: ServerConfig;
-  readonly service: ClusterAdministration;
+  readonly member: MemberApi;
   readonly lane: ProbeLane;
   readonly rates: RateLimiter;
   readonly auditor: Auditor | undefined;
@@ -54,7 +53,7 @@ export class Admission {
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
     this.#log = new RequestLog(parts.config);
-    this.throttles = new Throttles(() => parts.service.throttles?.() ?? []);
+    this.throttles = new Throttles(() => parts.member.throttles());
     if (parts.config.metrics) parts.config.metrics.traffic = (query) => this.traffic.report(query);
     const series = parts.metrics.series("caucus_http");
     series.counter(

@@ -1,6 +1,5 @@
 import { type FromSchema, reportsSchema } from "@caucus/api";
-import { CaucusError } from "@caucus/base";
-import type { ClusterAdministration } from "@caucus/node";
+import type { MemberApi } from "@caucus/node/internal";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 /** However many pages are open, the members are asked only this often. */
@@ -8,12 +7,12 @@ const SHARED_MS = 500;
 
 type ReportsBody = FromSchema<(typeof reportsSchema.response)[200]>;
 
-export function registerReportRoute(app: TypedApp, administration: ClusterAdministration): void {
+export function registerReportRoute(app: TypedApp, member: MemberApi): void {
   let shared: { readonly body: Promise<ReportsBody>; untilMs: number } | undefined;
   app.get("/api/cluster/reports", { access: "cluster:view", schema: reportsSchema }, () => {
     if (shared !== undefined && performance.now() < shared.untilMs) return shared.body;
     const untilMs = performance.now() + SHARED_MS;
-    const asking = { body: reportsOf(administration), untilMs: Number.POSITIVE_INFINITY };
+    const asking = { body: reportsOf(member), untilMs: Number.POSITIVE_INFINITY };
     shared = asking;
     return asking.body.finally(() => {
       asking.untilMs = untilMs;
@@ -21,10 +20,8 @@ export function registerReportRoute(app: TypedApp, administration: ClusterAdmini
   });
 }
 
-async function reportsOf(administration: ClusterAdministration): Promise<ReportsBody> {
-  const surveys = await administration.survey?.();
-  if (surveys === undefined) throw new CaucusError("unavailable", "only a member can answer this");
-  const members = surveys.map(({ answers, label: id, report }) => {
+async function reportsOf(member: MemberApi): Promise<ReportsBody> {
+  const members = (await member.survey()).map(({ answers, label: id, report }) => {
     if (report === undefined) return { id, answers, report: null };
     const { commits, disk, reads, revision, syncs, warnings } = report;
     const body = {

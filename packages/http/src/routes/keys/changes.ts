@@ -1,13 +1,7 @@
 /** The routes that tell when keys were changed, and by whom. */
 import { changesSchema, revisionAtSchema } from "@caucus/api";
 import { toHave } from "@caucus/node";
-import {
-  type ChangesQuery,
-  FIND_REVISION,
-  LIST_CHANGES,
-  may,
-  runTask,
-} from "@caucus/node/internal";
+import { type ChangesQuery, FIND_REVISION, LIST_CHANGES, may } from "@caucus/node/internal";
 import { invalid, quote, revisionOf } from "@caucus/server/internal/http";
 import { timeoutOf } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -26,8 +20,7 @@ export function registerChangeRoutes(app: TypedApp): void {
         until: revisionOf(query.until, "until"),
       };
       const options = { range, ticket, timeoutMs: timeoutOf(query.timeout_ms) };
-      const { next, revisions, until } = await runTask(
-        caller.keyValues,
+      const { next, revisions, until } = await caller.keyValues.runTask(
         LIST_CHANGES,
         asked,
         options,
@@ -58,7 +51,7 @@ export function registerChangeRoutes(app: TypedApp): void {
         );
       const asked = { dateMs: Number(query.time_ms), from: revisionOf(query.from, "from") };
       const options = { range: undefined, ticket, timeoutMs: timeoutOf(query.timeout_ms) };
-      const found = await runTask(caller.keyValues, FIND_REVISION, asked, options);
+      const found = await caller.keyValues.runTask(FIND_REVISION, asked, options);
       return { revision: found.revision, time_ms: found.dateMs };
     },
   );

@@ -1,5 +1,4 @@
 import { listLocksSchema } from "@caucus/api";
-import { CaucusError } from "@caucus/base";
 import { invalid } from "@caucus/server/internal/http";
 import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -14,13 +13,11 @@ export function registerLockList(app: TypedApp): void {
       const { after = "", limit, timeout_ms } = query;
       if (!/^[\w-]{0,5464}$/.test(after)) throw invalid("after must be the next of a page");
       const from = Buffer.from(after, "base64url");
-      const listing = await caller.leases.listLocks?.(
+      const listing = await caller.leases.listLocks(
         from,
         listLimit(limit),
         timeoutOptions(timeout_ms),
       );
-      if (listing === undefined)
-        throw new CaucusError("unavailable", "only a member can answer this");
       const locks = listing.locks.map(({ lease, lock, waiters }) => {
         const { encoding, value } = textOrBase64(lock);
         return { name: value, name_encoding: encoding, lease: String(lease), waiters };

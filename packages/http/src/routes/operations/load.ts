@@ -7,9 +7,9 @@ import {
   topSchema,
   usageSchema,
 } from "@caucus/api";
-import { CaucusError, holdsSecret } from "@caucus/base";
+import { holdsSecret } from "@caucus/base";
 import { type Caller, onKeys, prefixEnd } from "@caucus/node";
-import { may, runTask, SUM_USAGE, TRAFFIC_ROWS_MAX, type UsageRow } from "@caucus/node/internal";
+import { may, SUM_USAGE, TRAFFIC_ROWS_MAX, type UsageRow } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
 import {
   ADDRESS_PREFIX,
@@ -24,11 +24,11 @@ import type { TypedApp } from "../../schemas/schema-types.ts";
 
 const access = "cluster:operate";
 
-export function registerLoadRoutes(app: TypedApp, { anybody, service }: Server): void {
+export function registerLoadRoutes(app: TypedApp, { anybody, member }: Server): void {
   app.get("/api/top", { access, schema: topSchema }, async ({ caller, query }) => {
     const { depth = "2", sort = "calls" } = query;
     const limit = limitOf(query.limit);
-    const surveys = (await service.surveyTraffic?.({ depth: Number(depth), sort })) ?? noMember();
+    const surveys = await member.surveyTraffic({ depth: Number(depth), sort });
     const reports = surveys.flatMap(({ report }) => report?.traffic ?? []);
     const callers = mergeRows(
       reports.flatMap((each) => each.callers),
@@ -63,12 +63,12 @@ export function registerLoadRoutes(app: TypedApp, { anybody, service }: Server):
       const asked = { prefix, depth: Number(depth), limit: limitOf(query.limit) };
       const range = rangeOf(prefix, undefined);
       const options = { ...timeoutOptions(query.timeout_ms), range, ticket };
-      const { prefixes, total } = await runTask(caller.keyValues, SUM_USAGE, asked, options);
+      const { prefixes, total } = await caller.keyValues.runTask(SUM_USAGE, asked, options);
       return { total: usageBody(total), prefixes: prefixes.map(usageBody) };
     },
   );
   const list = (): FromSchema<(typeof listThrottlesSchema.response)[200]> => ({
-    throttles: (service.throttles?.() ?? noMember()).map((each) => ({
+    throttles: member.throttles().map((each) => ({
       caller: each.caller,
       calls_per_second: each.callsPerSecond,
     })),
@@ -122,8 +122,4 @@ function usageBody({
   ...row
 }: UsageRow): FromSchema<(typeof usageSchema.response)[200]>["total"] {
   return { ...row, history_bytes: historyBytes };
-}
-
-function noMember(): never {
-  throw new CaucusError("unavailable", "only a member can answer this");
 }

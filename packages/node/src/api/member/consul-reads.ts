@@ -1,7 +1,6 @@
 /** What clients can read of Consul's sessions and transactions. Their changes are ordinary writes. */
-import { CaucusError } from "@caucus/base";
 import type { ConsulSession, ConsulTxn, ConsulTxnResult } from "@caucus/kv/internal";
-import type { KeyValues, ReadOptions, WriteOptions } from "./kv-service.ts";
+import type { ReadOptions, WriteOptions } from "../kv-service.ts";
 
 export type TxnReadOptions = ReadOptions & Pick<WriteOptions, "room">;
 
@@ -49,16 +48,4 @@ export interface ConsulSessionListing {
   readonly next: string | undefined;
   /** Rises whenever a session begins or ends. */
   readonly index: number;
-}
-
-/**
- * Takes the `keyValues` of a caller, or the service of a node.
- * @throws CaucusError `unavailable` on an agent
- */
-export function consulReadsOf(
-  keyValues: KeyValues & { readonly consul?: ConsulReads },
-): ConsulReads {
-  const { consul } = keyValues;
-  if (consul === undefined) throw new CaucusError("unavailable", "only a member can answer this");
-  return consul;
 }
