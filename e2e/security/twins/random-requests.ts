@@ -141,11 +141,13 @@ export class RandomRequests {
   #ofEtcd(): Request[] {
     // Only the declarations of the methods are read, so anything can stand for the member.
     const anything: object = new Proxy(() => anything, { get: () => anything });
-    return allMethods(anything as never).flatMap(({ about, isWait, paths }) =>
+    return allMethods(anything as never).flatMap(({ about, kind, paths }) =>
       paths.map((path) => {
         // Unless they are refused, these calls wait for other clients.
         const body =
-          isWait || about.name === "Observe" ? { name: btoa("hid") } : this.#message(about.input);
+          kind === "wait" || about.name === "Observe"
+            ? { name: btoa("hid") }
+            : this.#message(about.input);
         return this.#request("POST", `/v3/${path}`, [], body);
       }),
     );

@@ -1,7 +1,7 @@
 /** Schemas of the routes for tokens, roles, users and quotas. */
 import { answerOf, bodyOf, optionalInteger, optionalString } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
-import { LIST_LIMIT_DEFAULT, LIST_LIMIT_MAX, timeoutMsSchema } from "./kv.ts";
+import { limitSchema, timeoutMsSchema } from "./kv.ts";
 import { answerOrProblem, problemResponses } from "./problem.ts";
 
 const text = (description: string) => ({ type: "string", description }) as const;
@@ -19,7 +19,7 @@ const tags = ["access"] as const;
 const timeout = bodyOf([], { timeout_ms: timeoutMsSchema });
 const page = bodyOf([], {
   after: text("Return only what comes after this id or name."),
-  limit: text(`1 to ${LIST_LIMIT_MAX}; default ${LIST_LIMIT_DEFAULT}.`),
+  limit: limitSchema,
   timeout_ms: timeoutMsSchema,
 });
 const more = { type: "boolean", description: "Whether another page follows." } as const;

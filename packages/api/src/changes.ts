@@ -65,7 +65,12 @@ export const revisionAtSchema = {
   description:
     "A time before the dated history fails with `compacted`, which names the earliest one.",
   querystring: bodyOf(["time_ms"], {
-    time_ms: { type: "string", description: "In ms since the epoch.", examples: ["1798726800000"] },
+    time_ms: {
+      type: "string",
+      description: "In ms since the epoch.",
+      "x-range": [0, Number.MAX_SAFE_INTEGER],
+      examples: ["1798726800000"],
+    },
     from: {
       type: "string",
       description:

@@ -14,7 +14,14 @@ const key = {
 export const timeoutMsSchema = {
   type: "string",
   description: "Timeout in milliseconds, 1 to 60,000; default 5,000.",
+  "x-range": [1, 60_000],
   examples: ["1000"],
+} as const;
+
+export const limitSchema = {
+  type: "string",
+  description: `1 to ${LIST_LIMIT_MAX}; default ${LIST_LIMIT_DEFAULT}.`,
+  "x-range": [1, LIST_LIMIT_MAX],
 } as const;
 
 export const revisionSchema = {
@@ -34,6 +41,7 @@ export const consistencyProperties = {
   },
   max_stale_ms: {
     type: "string",
+    "x-range": [1, STALE_MS_MAX],
     description:
       "Read what this node has if that is not too old: the answer has at least every write that was acknowledged this many milliseconds before the request, 1 to 86,400,000. If the node can't tell, it asks the leader first.",
     examples: ["1000"],
@@ -262,10 +270,7 @@ export const listSchema = {
         type: "string",
         description: "Return only keys after this one, which need not exist.",
       },
-      limit: {
-        type: "string",
-        description: `1 to ${LIST_LIMIT_MAX} records; default ${LIST_LIMIT_DEFAULT}.`,
-      },
+      limit: limitSchema,
       after_encoding: {
         ...encoding,
         description: "Encoding of `after`, which is the `key_encoding` of that key; default utf-8.",

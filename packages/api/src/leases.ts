@@ -1,6 +1,6 @@
 /** Schemas of the routes for leases. */
 import { answerOf, bodyOf, encoding } from "./body.ts";
-import { LIST_LIMIT_DEFAULT, LIST_LIMIT_MAX, timeoutMsSchema } from "./kv.ts";
+import { limitSchema as limit, timeoutMsSchema } from "./kv.ts";
 import { answerOrProblem, problemResponses } from "./problem.ts";
 
 const id = {
@@ -18,11 +18,6 @@ const ttlMs = {
 } as const;
 
 const revision = { type: "integer", description: "Revision of the store." } as const;
-
-const limit = {
-  type: "string",
-  description: `1 to ${LIST_LIMIT_MAX}; default ${LIST_LIMIT_DEFAULT}.`,
-} as const;
 
 const timeout = bodyOf([], { timeout_ms: timeoutMsSchema });
 

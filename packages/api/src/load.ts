@@ -8,6 +8,7 @@ const integer = (description: string) => ({ type: "integer", description }) as c
 const limit = {
   type: "string",
   description: "Rows of each list, from 1 to 100. Default 20.",
+  "x-range": [1, 100],
   examples: ["20"],
 } as const;
 const depth = { type: "string", enum: ["1", "2", "3"] } as const;

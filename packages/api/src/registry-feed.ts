@@ -20,7 +20,10 @@ export const registryFeedSchema = {
   summary: "The next page for a copy of the registry.",
   querystring: bodyOf([], {
     cursor: text("That of the last page, in base64url. Default: the beginning."),
-    rights_version: text("A higher version of the rights ends the wait too."),
+    rights_version: {
+      ...text("A higher version of the rights ends the wait too."),
+      "x-range": [0, Number.MAX_SAFE_INTEGER],
+    },
     wait: text("How long to wait for something new, such as 5s."),
   }),
   response: answerOrProblem(

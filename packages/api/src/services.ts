@@ -40,9 +40,15 @@ const consistency = {
   enum: ["local", "linearizable"],
   description: "Default local: the node's own copy. Otherwise it catches up with the leader first.",
 } as const;
-const limit = text(`1 to ${SERVICE_PAGE_MAX}, which is the default. A page also ends at 1 MiB.`);
+const limit = {
+  ...text(`1 to ${SERVICE_PAGE_MAX}, which is the default. A page also ends at 1 MiB.`),
+  "x-range": [1, SERVICE_PAGE_MAX],
+} as const;
 const waiting = {
-  index: text("That of the last answer. With `wait`, the answer comes once there is a higher one."),
+  index: {
+    ...text("That of the last answer. With `wait`, the answer comes once there is a higher one."),
+    "x-range": [0, Number.MAX_SAFE_INTEGER],
+  },
   wait: text("How long to wait at most, from 1ms to 60s. The answer may also come sooner."),
 } as const;
 const tag = several("Only instances with this tag. Repeat it to ask for all of several.");
@@ -217,7 +223,10 @@ export const serviceHistorySchema = {
     service: text("Only events of its instances, and of their nodes."),
     node: text("Only events on this node."),
     before: text("Only events with a lower index."),
-    limit: text(`1 to ${SERVICE_PAGE_MAX}; default 100. A page also ends at 1 MiB.`),
+    limit: {
+      ...limit,
+      ...text(`1 to ${SERVICE_PAGE_MAX}; default 100. A page also ends at 1 MiB.`),
+    },
     consistency,
   }),
   response: answer("One page.", { events: listOf(eventAnswer), more }),

@@ -28,7 +28,7 @@ const PARTS = {
   answers: [16, 64],
   // One client may always take 32, for the largest revision.
   events: [40, 64],
-  // Four slots for one client.
+  // Half of it is for views: 224 for one client.
   lists: [32, 64],
   gathered: [8, 64],
   anonymous: [4, 8],

@@ -23,6 +23,10 @@ export class Semaphore<Holder> {
     return this.#waiting.size;
   }
 
+  has(holder: Holder): boolean {
+    return this.#held.has(holder);
+  }
+
   /** Oldest first. */
   holders(): Iterable<Holder> {
     return this.#held.keys();

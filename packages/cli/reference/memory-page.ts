@@ -41,7 +41,7 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
   ],
   lists: [
     "budget: pages of [long answers](../design/long-answers.md)",
-    "4 for each answer; half for one client",
+    "64 KiB for each slow download; seven eighths for one client",
   ],
   gathered: ["further pages that long answers gather", "beyond it, they are streamed"],
   anonymous: [

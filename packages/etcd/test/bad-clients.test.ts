@@ -194,7 +194,7 @@ describe("a member whose clients hold memory", () => {
     await fill(member, "k/", 3, 1_000_000);
     const call = raw.open("Range");
     call.send(under("k/"));
-    await eventually("it is held", () => member.server.budgets.lists.bytes > 2_000_000);
+    await eventually("it is held", () => member.server.budgets.of.user.spare.bytes > 2_000_000);
     assert.equal((await must(member.connect(), "Range", under("k/"))).count, 3);
     call.stream.close(8);
     await member.isIdle();

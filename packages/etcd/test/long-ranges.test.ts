@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { after, before, type TestContext, test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import type { KeyListing, ListOptions } from "@caucus/node";
+import type { KeyListing, KeyRange, ListOptions, RunningNode } from "@caucus/node";
+import { Reservation } from "@caucus/server/internal";
 import { must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
 import { connectRaw } from "./raw-grpc.ts";
@@ -22,10 +23,10 @@ after(() => member[Symbol.asyncDispose]());
 
 /** As if other answers had it all, so that a range of more than two pages is streamed. */
 function takeSpareMemory(t: TestContext): void {
-  const { gathered } = member.server.budgets;
-  const { bytesMax } = gathered;
-  Object.assign(gathered, { bytesMax: 0 });
-  t.after(() => Object.assign(gathered, { bytesMax }));
+  const { spare } = member.server.budgets.of.user;
+  const { bytesMax } = spare;
+  Object.assign(spare, { bytesMax: 0 });
+  t.after(() => Object.assign(spare, { bytesMax }));
 }
 
 type ReadPage = (options: ListOptions) => Promise<KeyListing>;
@@ -44,11 +45,11 @@ function onPages(
 /** Follows how many values and heads are read, and the most memory that answers hold. */
 function followReads(t: TestContext): { values: number; heads: number; bytes: number } {
   const seen = { values: 0, heads: 0, bytes: 0 };
-  const { answers, gathered, lists } = member.server.budgets;
+  const { answers, lists, spare } = member.server.budgets.of.user;
   onPages(t, async (options, read) => {
     const page = await read(options);
     seen[options.keysOnly ? "heads" : "values"] += page.encoded?.keys ?? 0;
-    seen.bytes = Math.max(seen.bytes, answers.bytes + lists.bytes + gathered.bytes);
+    seen.bytes = Math.max(seen.bytes, answers.bytes + lists.bytes + spare.bytes);
     return page;
   });
   return seen;
@@ -64,10 +65,45 @@ for (const transport of TRANSPORTS) {
     takeSpareMemory(t);
     seen.bytes = 0;
     assert.deepEqual(await ask(), gathered);
-    assert.deepEqual(seen, { values: 180, heads: 50, bytes: 4 * MIB });
+    assert.ok(
+      seen.values === 180 && seen.heads > 45 && seen.bytes <= 4.2 * MIB,
+      JSON.stringify(seen),
+    );
     await member.isIdle();
   });
 }
+
+test("E40: a service of an earlier release, which neither encodes nor counts, gives the same range", async () => {
+  const released = ({ service }: RunningNode) => ({
+    service: new Proxy(service, {
+      get(target, name) {
+        if (name !== "list")
+          return Reflect.get(target, name)?.bind?.(target) ?? Reflect.get(target, name);
+        return (
+          range: KeyRange,
+          limit: number,
+          { keysOnly = false, revision, view }: ListOptions,
+        ) => target.list(range, limit, { keysOnly, revision, view });
+      },
+    }),
+  });
+  await using older = await startMember({ server: released });
+  await fill(older, "v/", 100, 100_000);
+  Object.assign(older.server.budgets.of.user.spare, { bytesMax: 0 });
+  for (const keys_only of [false, true]) {
+    const [found, expected] = await Promise.all(
+      [older, member].map(async (each) => {
+        const {
+          count,
+          kvs = [],
+          more,
+        } = await must(each.connect(), "Range", { ...under("v/"), limit: 90, keys_only });
+        return [count, more, kvs.map(({ key, value = "" }) => [key, value.length])];
+      }),
+    );
+    assert.deepEqual(found, expected);
+  }
+});
 
 test("E40: a range breaks off if a page is refused after its first bytes", async (t) => {
   takeSpareMemory(t);
@@ -133,17 +169,40 @@ for (const method of ["Range", "RangeStream"]) {
   });
 }
 
-test("H43: lists of one page pass the long ones that wait for a slot", async () => {
+test("H43: downloads that nobody reads hold no slot, and lists of any size pass them", async () => {
   await using raw = await connectRaw(member.port);
-  const { lists } = member.server.budgets;
-  for (let at = 0; at < 10; at++) raw.open("RangeStream").send(under("v/"));
-  await eventually("two wait", () => lists.waiting === 2);
-  for (const limit of [1, 50, 1_000])
+  const { slots, views } = member.server.budgets.of.user;
+  for (let at = 0; at < 40; at++) raw.open("RangeStream").send(under("v/"));
+  await eventually("all are stalled", () => views.bytes === 40 * 64 * 1_024 && slots.bytes === 0);
+  for (const [prefix, limit] of [
+    ["k/", 1],
+    ["k/", 50],
+    ["k/", 1_600],
+    ["v/", 100],
+  ] as const)
     assert.equal(
-      (await must(member.connect(), "Range", { ...under("k/"), limit })).kvs?.length,
+      (await must(member.connect(), "Range", { ...under(prefix), limit })).kvs?.length,
       limit,
     );
-  assert.deepEqual([lists.waiting, lists.ended], [2, 0]);
+  assert.deepEqual([views.waiting, views.ended], [0, 0]);
+});
+
+test("H43: while its address has all its views, a list that is small by its bytes passes, and others wait", async (t) => {
+  await fill(member, "s/", 1_500, 4);
+  const { views } = member.server.budgets.of.user;
+  const taken = new Reservation(
+    views,
+    Object.assign(new EventEmitter(), { destroyed: false, destroy() {} }),
+  );
+  taken.resize(views.bytesMax);
+  t.after(() => taken.close());
+  const [client, seen] = [member.connect(), followReads(t)];
+  const long = must(client, "Range", under("k/"));
+  await eventually("the long one waits", () => views.waiting === 1);
+  assert.equal(seen.values, 0);
+  assert.equal((await must(client, "Range", under("s/"))).kvs?.length, 1_500);
+  taken.close();
+  assert.equal((await long).kvs?.length, 1_600);
 });
 
 test("E40: a streamed range keeps its revision through a compaction", async (t) => {

@@ -19,7 +19,7 @@ export interface Report {
 
 const { count, etcd, node } = JSON.parse(process.argv[2] ?? "");
 const member = await launch({ etcd }, node);
-const { answers, events, lists, requests } = member.server.budgets;
+const { answers, events, lists, requests } = member.server.budgets.of.user;
 let [heldBytesMax, turnMsMax, used] = [0, 0, process.cpuUsage()];
 
 setInterval(() => {

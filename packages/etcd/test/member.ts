@@ -76,9 +76,9 @@ export async function launch(options: MemberOptions, ofNode: NodeOptions): Promi
       return clients.at(-1) as EtcdClient;
     },
     async isIdle() {
-      const { answers, events, gathered, lists, requests } = server.budgets;
+      const { answers, events, lists, requests, slots, spare, views } = server.budgets.of.user;
       await eventually("the member holds nothing for clients", async () => {
-        assert.deepEqual([lists.bytes, gathered.bytes], [0, 0]);
+        assert.deepEqual([lists.bytes, views.bytes, slots.bytes, spare.bytes], [0, 0, 0, 0]);
         const held = [answers.bytes, events.bytes, requests.bytes, metrics.counts().watches.open];
         assert.deepEqual([...held, await metric("caucus_etcd_calls_open")], [0, 0, 0, 0, 0]);
       });

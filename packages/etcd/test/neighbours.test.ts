@@ -33,14 +33,14 @@ test("E7: a list beyond the whole budget, which is not read, holds up no smaller
   await store(member, "small", 8_000);
   await using slow = await connectRaw(member.port);
   slow.open("Range").send({ key: "big/", range_end: "big0" });
-  const { gathered, lists } = member.server.budgets;
-  await eventually("the list is held", () => gathered.bytes > 16 * MIB);
+  const { spare, views } = member.server.budgets.of.user;
+  await eventually("the list is held", () => spare.bytes > 16 * MIB);
   const client = member.connect();
   for (const key of ["small", "big/0"]) {
     await must(client, "Range", { key });
     await must(client, "Txn", { success: [{ request_range: { key } }] });
   }
-  assert.deepEqual([lists.ended, lists.bytes], [0, 4 * MIB]);
+  assert.deepEqual([views.ended, views.bytes], [0, 64 * 1_024]);
 });
 
 test("E7: 400 gets share a slow link, and all are answered", async (t) => {

@@ -55,7 +55,7 @@ describe("a range that takes many reads", () => {
     const list = service.list.bind(service);
     let missing = 1_000;
     t.mock.method(service, "list", async (...asked: Parameters<typeof list>) => {
-      if (asked[2]?.count?.isAnew === true) missing = 0;
+      if (asked[2]?.counts === "anew") missing = 0;
       const page = await list(...asked);
       return page.count === undefined ? page : { ...page, count: page.count - missing };
     });
@@ -210,11 +210,12 @@ describe("a stream of a range", () => {
 
   it("E11: follows its client's pace at one revision, even if a compaction overtakes it", async () => {
     await using raw = await connectRaw(member.port);
-    const { lists } = member.server.budgets;
+    const { lists, spare, views } = member.server.budgets.of.user;
     const calls = [raw.open("RangeStream"), raw.open("RangeStream"), raw.open("RangeStream")];
     for (const call of calls) call.send(under("v/"));
     await Promise.all(calls.map(({ stream }) => once(stream, "response")));
-    assert.equal(lists.bytes, 3 * 4 * 2 ** 20);
+    assert.equal(views.bytes, 3 * 2 ** 16);
+    assert.ok(lists.bytes + spare.bytes <= 3 * 4 * 2 ** 20);
     const revision = await putAll(member, ["v/000006", "v/new"]);
     const kvs: KeyValue[] = [];
     for await (const { range_response } of calls[0]?.answers() ?? [])

@@ -8,15 +8,15 @@ import { BACKLOG, Connections } from "@caucus/server/internal";
 import {
   acceptJsonBodies,
   addErrorHook,
-  limitAnswers,
   limitBodies,
+  limitResponses,
   SMALL_BODY_BYTES,
   sendThrown,
 } from "@caucus/server/internal/http";
 import { type FastifyInstance, fastify } from "fastify";
 import { agentGate } from "./auth/agent-gate.ts";
 import { auditRequests } from "./auth/audit-requests.ts";
-import { exceptHealthPort, guardRoutes, serverGate } from "./auth/gate.ts";
+import { exceptHealthPort, serverGate } from "./auth/gate.ts";
 import { ConnectionDrain } from "./connections/connection-drain.ts";
 import { allowHalfClose } from "./connections/half-close.ts";
 import { HealthPort } from "./connections/health-port.ts";
@@ -31,6 +31,7 @@ import { forwardRoutes } from "./forwarding/forward-routes.ts";
 import { SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
 import { declareHttpSeries } from "./hooks/http-series.ts";
+import { type DeclaredRoute, RouteTable } from "./hooks/route-table.ts";
 import {
   type HttpAddress,
   type HttpServerConfig,
@@ -72,7 +73,6 @@ import { registerTransactionRoutes } from "./routes/txn/transactions.ts";
 import { registerWatchRoutes } from "./routes/watch/watch.ts";
 import { compileSchemasOnDemand } from "./schemas/schema-compilers.ts";
 import type { SchemaTypes } from "./schemas/schema-types.ts";
-import { CLOSE_CODES } from "./websockets/accept-websockets.ts";
 import { UpgradableRequest } from "./websockets/upgradable-request.ts";
 
 export interface HttpServer {
@@ -86,6 +86,8 @@ export interface HttpServer {
   /** The same for `healthAddress`. */
   readonly healthAddress: HttpAddress | undefined;
   readonly connections: Pick<Connections, "counts" | "cut" | "setMax">;
+  /** @internal What each route declares. */
+  readonly routes?: readonly DeclaredRoute[];
   /** Answers a request without a socket; for tests. */
   readonly inject: FastifyInstance["inject"];
   /**
@@ -118,29 +120,29 @@ export async function createHttpServer(
   const own = resolveHttpServerConfig(options);
   const server = shared ?? new Server(options);
   const config: HttpServerConfig = { ...server.config, ...own };
-  const { auditor, budgets, lane, refusals } = server;
+  const { auditor, lane, refusals } = server;
   const { grpc, security, service: node, slices, sniffTimeoutMs } = config;
   const app = createFastify(config);
   const connections = new Connections(config.connectionsMax);
   const drain = new ConnectionDrain(app, connections);
   let closed: Promise<void> | undefined;
   const feed = createFeed(config);
-  app.addHook("onRoute", ({ access = "public" }) => {
+  const dialects = servedDialects(config);
+  const routes = new RouteTable(app, dialects, SWAGGER_UI_PREFIX);
+  app.addHook("onRoute", ({ access }) => {
     if (security !== undefined && access !== "public") refusals.expect(access);
   });
   server.metrics.countConnections(() => connections.counts());
   const measure = declareHttpSeries(server, () => feed.size);
   if (auditor !== undefined) auditRequests(app, auditor, measure);
   const health = new HealthPort(connections, lane, (error) => warnOfLoss(config, error));
-  // A body needs the rest of its time to arrive.
-  limitBodies(app, budgets, (2 * config.requestTimeoutMs) / 3);
-  limitAnswers(app, budgets);
-  const dialects = servedDialects(config);
+  limitBodies(app);
+  limitResponses(app);
   const agent = agentOf(app, config, server.stopping);
   const forwarder = agent?.forwarder;
   const ofAgent = security && agent && agentGate(agent, server);
   const gate = exceptHealthPort(ofAgent ?? serverGate(server), health);
-  await addRequestPath(app, { config, server, connections, health, dialects, measure, gate });
+  await addRequestPath(app, { config, server, connections, health, routes, measure, gate });
   const administration = server.service;
   await registerRoutes(
     app,
@@ -152,7 +154,7 @@ export async function createHttpServer(
   allowHalfClose(app.server);
   keepIdleTimers(app.server);
   const door = { access: config.access, connections, lane, security, slices, sniffTimeoutMs };
-  const serve = installSniffer(app.server, door, grpc);
+  const serve = installSniffer(app.server, door, grpc, routes);
   return {
     async listen(host, port) {
       if (config.healthAddress !== undefined) await health.listen(config.healthAddress, serve);
@@ -170,10 +172,10 @@ export async function createHttpServer(
       return health.address;
     },
     connections,
+    routes: routes.all,
     inject: app.inject.bind(app) as FastifyInstance["inject"],
     close() {
       closed ??= close(app, config, drain, () => {
-        feed.close(CLOSE_CODES.goingAway, "the node is stopping");
         server.endStreams();
         forwarder?.endStreams();
       });
@@ -259,12 +261,7 @@ async function registerRoutes(
   acceptJsonBodies(app, config.slices);
   addErrorHook(app, config.logger);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  forwardRoutes(
-    app,
-    context.forwarder,
-    (url) => url.startsWith("/api/") || (url === "/members" && !config.gossip),
-  );
-  guardRoutes(app, SWAGGER_UI_PREFIX);
+  forwardRoutes(app, context.forwarder);
   holdToDeclarations(app, SWAGGER_UI_PREFIX);
   await registerOpenApi(app, config.service.status().version, context.dialects);
   const typed = app.withTypeProvider<SchemaTypes>();
@@ -296,7 +293,7 @@ async function registerRoutes(
   registerLockRoutes(typed, server);
   registerLockList(typed);
   registerWatchRoutes(typed, server);
-  registerSocketRoute(typed, { server, limit: config.rateLimit, pingMs: config.eventPingMs });
+  registerSocketRoute(typed, { server, pingMs: config.eventPingMs });
 }
 
 async function listen(

@@ -1,4 +1,5 @@
 /** Limits on request bodies: memory, depth and number of values, for each route and in total. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
@@ -11,6 +12,7 @@ import { fastify } from "fastify";
 import { createHttpServer, type HttpAddress, type HttpServer } from "../src/index.ts";
 import { createFakeKvService } from "../testing/index.ts";
 import { createApi } from "./api.ts";
+import { addContexts } from "./bare-contexts.ts";
 import { type Conversation, converse } from "./raw-client.ts";
 
 const LIMIT = 64 * 1024;
@@ -146,12 +148,12 @@ test("H31: a client that has gone before its turn came takes no room", async () 
     nowMs: () => 0,
   });
   const app = fastify({ bodyLimit: LIMIT });
+  addContexts(app, room);
   // Make the request wait, as it would while other requests are served.
   app.addHook("onRequest", async (_request, reply) => {
     await once(reply.raw, "close");
   });
-  app.decorateRequest("standing", "user");
-  limitBodies(app, { of: { user: { requests: room } } } as never, 1_000);
+  limitBodies(app);
   app.post("/api/write", async () => ({}));
   const judged = new Promise<void>((resolve) => {
     app.addHook("preParsing", async () => resolve());

@@ -7,7 +7,7 @@ import { createSecret, createToken } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 import { fastify } from "fastify";
 import { WebSocket } from "ws";
-import { guardRoutes } from "../src/auth/gate.ts";
+import { RouteTable } from "../src/hooks/route-table.ts";
 import { createApi } from "./api.ts";
 import { bearer, nobody, root, secret, serveSecured } from "./secured-api.ts";
 
@@ -15,11 +15,13 @@ const WHOAMI = "GET /api/auth/whoami";
 
 test("H100: a route that does not say who may use it can't be registered", () => {
   const app = fastify();
-  guardRoutes(app, "/docs");
+  new RouteTable(app, [], "/docs");
   assert.throws(
     () => app.get("/docs-of-mine", async () => ""),
     /GET \/docs-of-mine must declare its access/,
   );
+  // @ts-expect-error A route without a kind does not compile either.
+  assert.throws(() => app.get("/mine", { access: "public" }, async () => ""), /and its kind/);
 });
 
 test("H101, S3-71: all bad tokens get the same answer, but for one that has expired", async (t) => {

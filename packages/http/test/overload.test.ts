@@ -7,10 +7,11 @@ import { eventually } from "@caucus/base/testing";
 import { TimeSlices } from "@caucus/node";
 import { MemoryBudget } from "@caucus/server";
 import { Reservation } from "@caucus/server/internal";
-import { addErrorHook, limitAnswers, sendThrown } from "@caucus/server/internal/http";
+import { addErrorHook, limitResponses, PLAIN, sendThrown } from "@caucus/server/internal/http";
 import { fastify } from "fastify";
 import { createHttpServer } from "../src/index.ts";
 import { createFakeKvService, type FakeKvService } from "../testing/index.ts";
+import { addContexts } from "./bare-contexts.ts";
 import { converse, say } from "./raw-client.ts";
 
 /** Records the highest number of concurrent `get` calls. Each takes a few event-loop turns. */
@@ -146,8 +147,8 @@ test("H29: a large answer that nobody takes lets others wait until their deadlin
   const app = fastify();
   addErrorHook(app, silentLogger);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  app.decorateRequest("standing", "user");
-  limitAnswers(app, { of: { user: { answers: room } } } as never);
+  addContexts(app, room);
+  limitResponses(app);
   const text = "é".repeat(LARGE_BYTES / 2);
   app.get("/", async () => text);
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
@@ -187,12 +188,12 @@ test("H29: an answer for which there is no room is made again later, unless the 
   const app = fastify();
   t.after(() => app.close());
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  app.decorateRequest("standing", "user");
-  limitAnswers(app, { of: { user: { answers: room } } } as never);
+  addContexts(app, room);
+  limitResponses(app);
   const reads = ["/read", "/api/read", "/linearizable_read"];
   const writes = ["/set", "/mark-as-read"];
   for (const path of [...reads, ...writes])
-    app.post(path, { config: { onlyReads: reads.includes(path) } }, async () =>
+    app.post(path, { ...PLAIN, config: { onlyReads: reads.includes(path) } }, async () =>
       "x".repeat(100_000),
     );
   let written = 0;

@@ -1,5 +1,5 @@
-import type { MemberStore } from "@caucus/node/internal";
 import type { KeyValues, Leases, WriteOptions } from "@caucus/node";
+import type { MemberStore } from "@caucus/node/internal";
 import type { FakeMembers } from "./fake-membership.ts";
 
 /** Options of the last calls, to see what a route passed on. */

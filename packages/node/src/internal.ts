@@ -9,12 +9,6 @@ export {
   roleNameProblem,
 } from "@caucus/kv/internal";
 export { type CallerRights, may, rightsOf } from "./api/caller.ts";
-export type {
-  ConsulReads,
-  ConsulSessionListing,
-  ConsulSessionQuery,
-  ListedConsulSession,
-} from "./api/member/consul-reads.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
 export type { RequestTicket } from "./api/kv-service.ts";
 export { folderEnd, keyText } from "./api/load/folders.ts";
@@ -28,6 +22,12 @@ export {
   type TrafficRow,
   type UsageRow,
 } from "./api/load/reports.ts";
+export type {
+  ConsulReads,
+  ConsulSessionListing,
+  ConsulSessionQuery,
+  ListedConsulSession,
+} from "./api/member/consul-reads.ts";
 export type { MemberApi, MemberCaller, MemberStore } from "./api/member/member-api.ts";
 export { memberApiOf } from "./api/member/released-service.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";

@@ -1,7 +1,5 @@
 /** What the adapters on Fastify, `@caucus/http` and `@caucus/consul`, share. It is not offered. */
 export { prefers } from "./http/accept.ts";
-export { limitAnswers } from "./http/answer-limits.ts";
-export { AnswerRoom, isRead, SMALL_ANSWER_BYTES } from "./http/answer-room.ts";
 export { ArrivingBody } from "./http/bodies/arriving-body.ts";
 export { hasBody, limitBodies, SMALL_BODY_BYTES } from "./http/bodies/body-limits.ts";
 export { acceptAnyBodyAsJson, acceptJsonBodies, readJsonBody } from "./http/bodies/json-body.ts";
@@ -14,12 +12,13 @@ export {
   statusOf,
   unsupportedEncoding,
 } from "./http/error-to-status.ts";
-export type { OpenAnswer, RouteReply, RouteRequest } from "./http/exchange.ts";
+export type { RouteReply, RouteRequest } from "./http/exchange.ts";
 export {
   checkAddress,
   checkLabel,
   encodedValueBytes,
   firstAfter,
+  integerOf,
   invalid,
   keyBytes,
   leaseId,
@@ -35,7 +34,6 @@ export {
   valueBytes,
 } from "./http/key-value-input.ts";
 export { type KnownNode, knownNodes } from "./http/known-nodes.ts";
-export { recipientOf, sendLong } from "./http/long-reply.ts";
 export { leaderLabel, raftStatus } from "./http/node-status.ts";
 export {
   addErrorHook,
@@ -54,11 +52,22 @@ export {
   userOf,
 } from "./http/registry-access.ts";
 export {
-  ABOUT_NODE,
+  isRead,
+  limitResponses,
+  MEMORY_WAIT_MS_MAX,
+  maySend,
+  repeaterOf,
+  SMALL_RESPONSE_BYTES,
+  sendLong,
+} from "./http/response-limits.ts";
+export {
   BEARER_PROTOCOL,
   bearerOf,
-  type HandledRequest,
+  type HttpRoute,
+  ON_KEY,
+  ofNode,
+  PLAIN,
+  plain,
   type RelayedRoute,
-  type RouteAccess,
 } from "./http/route-options.ts";
 export { traceFields } from "./http/trace-context.ts";

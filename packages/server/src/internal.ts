@@ -16,20 +16,28 @@ export {
   listenOn,
   type Newcomer,
 } from "./admission/listener.ts";
-export type { RateLimit, RateVerdict } from "./admission/rate-limiter.ts";
-export { Ticket } from "./admission/ticket.ts";
-export type { AnswerMemory, Recipient } from "./answers/answer-memory.ts";
-export type { AnswerPlan, Built, LongAnswer } from "./answers/long-answers.ts";
-export { type ListSource, PagedList } from "./answers/paged-list.ts";
+export type { RateLimit } from "./admission/rate-limiter.ts";
 export type { CallEnd } from "./audit/auditor.ts";
 export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
 export type { Passwords } from "./auth/passwords.ts";
+export {
+  type Entrance,
+  EXPIRING,
+  isDismissal,
+  RequestContext,
+  STOPPING,
+  type Transport,
+} from "./context/request-context.ts";
+export { isAgentsOwn, type Route, type RouteKind } from "./context/route.ts";
+export { openBackup } from "./http/bodies/send-backup.ts";
 export type { Channel } from "./memory/memory-pool.ts";
 export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
 export type { Applicant } from "./requests/admission.ts";
 export { mergeRows, sumOfRows } from "./requests/heavy-hitters.ts";
-export { UNTHROTTLED_RIGHTS } from "./requests/throttles.ts";
+export type { Built, LongResponse, ResponsePlan } from "./responses/long-responses.ts";
+export { type ListSource, PagedList } from "./responses/paged-list.ts";
+export { PAGE_BYTES, type ResponseMemory } from "./responses/response-memory.ts";
 export { hasChanged } from "./streams/wait-for-change.ts";
 export { ELECTION_WAIT_MS, type LeaderContact } from "./waits/leader-contact.ts";
 export type { Waits } from "./waits/waits.ts";

@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import type { Socket } from "node:net";
 import { assert } from "@caucus/base";
+import { MEMORY } from "@caucus/base/internal";
 import {
   type Caller,
   REFUSED_WITHOUT_RAFT,
@@ -13,17 +14,18 @@ import type { Call } from "./admission/call.ts";
 import { HostNames } from "./admission/host-names.ts";
 import { ProbeLane } from "./admission/probe-lane.ts";
 import { RateLimiter } from "./admission/rate-limiter.ts";
-import { LongAnswers } from "./answers/long-answers.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
 import { Authenticator } from "./auth/authenticator.ts";
 import { followExpiry } from "./auth/credential-expiry.ts";
 import { Passwords } from "./auth/passwords.ts";
+import { type RequestContext, STOPPING } from "./context/request-context.ts";
 import { LockWaits } from "./locks/lock-waits.ts";
 import { type Budgets, createBudgets, REQUEST_BYTES_MAX } from "./memory/budgets.ts";
 import { Exporter } from "./metrics/exporter.ts";
 import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } from "./options.ts";
 import { Admission } from "./requests/admission.ts";
+import { LongResponses } from "./responses/long-responses.ts";
 import { LargeMessages } from "./streams/large-messages.ts";
 import { type WatchOutlet, WatchStream } from "./streams/watch-stream.ts";
 import { ELECTION_WAIT_MS } from "./waits/leader-contact.ts";
@@ -41,7 +43,9 @@ export class Server {
   readonly hostNames: HostNames;
   readonly budgets: Budgets;
   /** @internal */
-  readonly longAnswers: LongAnswers;
+  readonly longResponses: LongResponses = new LongResponses(MEMORY.cachedAnswers);
+  /** @internal The open waits and streams. A signal would search its listeners for each that comes or goes. */
+  readonly lasting: Set<RequestContext> = new Set();
   /** Lets health checks overtake. */
   readonly lane: ProbeLane;
   readonly rates: RateLimiter = new RateLimiter();
@@ -68,7 +72,6 @@ export class Server {
     this.hostNames = new HostNames(options.hosts ?? []);
     this.budgets = createBudgets(bodyLimitBytes ?? REQUEST_BYTES_MAX, logger);
     this.lane = new ProbeLane(slices);
-    this.longAnswers = new LongAnswers(this.budgets);
     this.auditor = audit && new Auditor(audit);
     this.refusals = new AccessRefusals(this.auditor);
     this.locks = new LockWaits(this.service, (work) =>
@@ -122,12 +125,13 @@ export class Server {
    * @throws CaucusError like `KeyValues.watch`
    */
   watch(caller: Caller, request: WatchRequest, socket: Socket, outlet: WatchOutlet): WatchStream {
-    const { channel = socket, ticket } = outlet;
+    const { channel = socket, context } = outlet;
     const { events } = this.budgets.of[standingOf(rightsOf(caller))];
     const large = this.#large.get(channel) ?? new LargeMessages(socket, events);
     this.#large.set(channel, large);
     const stream = new WatchStream(caller.keyValues, request, large, outlet);
-    if (ticket) stream.measure(this.admission.traffic.openWatch(ticket.caller, request.range.from));
+    if (context)
+      stream.measure(this.admission.traffic.openWatch(context.callerName, request.range.from));
     return stream;
   }
 
@@ -135,5 +139,6 @@ export class Server {
   endStreams(): void {
     this.locks.close();
     this.#stopping.abort();
+    for (const context of this.lasting) context.end(STOPPING);
   }
 }

@@ -16,7 +16,10 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["kv", "core wire model"],
   ["registry", "member probes driver core"],
   ["agent", "internal.ts registry-link.ts fleet-reader.ts agent.ts rights.ts forwarding members"],
-  ["server", "requests metrics locks waits streams http answers auth audit memory admission"],
+  [
+    "server",
+    "requests metrics locks waits streams http responses auth audit context memory admission",
+  ],
   ["etcd", "source metrics transport services calls generated"],
   ["consul", "internal.ts acl files sessions txn writes reads keys hcl filter calls options.ts"],
   [

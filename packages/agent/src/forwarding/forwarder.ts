@@ -132,9 +132,7 @@ export class Forwarder {
   }
 
   #send(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
-    const { hasBody, isWebSocket, query, raw } = request;
-    const isWait =
-      raw.method === "GET" && !hasBody && !isWebSocket && ("index" in query || "wait" in query);
+    const isWait = request.isWaiting && request.raw.method === "GET" && !request.hasBody;
     return isWait ? this.#sendWait(member, request) : send(member, request);
   }
 

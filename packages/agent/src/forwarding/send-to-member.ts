@@ -13,6 +13,7 @@ export interface ForwardedRequest {
   readonly response: ServerResponse;
   readonly query: RelayedRequest["query"];
   readonly isRead: boolean;
+  readonly isWaiting: boolean;
   /** Whether it has a body that is still unread, and so can be sent only once. */
   readonly hasBody: boolean;
   readonly isWebSocket: boolean;

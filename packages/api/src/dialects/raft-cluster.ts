@@ -198,7 +198,7 @@ export const prefixSchema = {
     "another page; request it with the last key as `after`.",
   querystring: bodyOf(["prefix"], {
     prefix: { type: "string", description: "Empty for all keys." },
-    limit: { type: "string", description: "1 to 1,000." },
+    limit: { type: "string", description: "1 to 1,000.", "x-range": [1, 1_000] },
     after: { type: "string", description: "Return only keys after this one." },
   }),
   response: {

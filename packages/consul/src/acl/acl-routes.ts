@@ -1,6 +1,5 @@
 /** `/v1/acl/…`: creates, reads, changes, deletes and lists the records. An agent passes these requests on. */
 import { once } from "node:events";
-import { Readable } from "node:stream";
 import {
   ACL_LIMITS,
   type AclRecord,
@@ -10,17 +9,11 @@ import {
 } from "@caucus/kv/internal";
 import type { RequiredPermission } from "@caucus/node";
 import { rightsOf } from "@caucus/node/internal";
-import { invalid } from "@caucus/server/internal/http";
+import { invalid, PLAIN } from "@caucus/server/internal/http";
 import { OF_BLOCKING } from "../calls/query.ts";
-import { piecesOf, tellIndex } from "../calls/reading.ts";
+import { sendPages, tellIndex } from "../calls/reading.ts";
 import { KnownRefusal } from "../calls/refusals.ts";
-import {
-  type ConsulCall,
-  type ConsulContext,
-  type ConsulRoute,
-  type ConsulRoutes,
-  JSON_TYPE,
-} from "../calls/routes.ts";
+import type { ConsulCall, ConsulContext, ConsulRoute, ConsulRoutes } from "../calls/routes.ts";
 import { Fields } from "../writes/fields.ts";
 import {
   type AclKind,
@@ -66,14 +59,15 @@ const FILTERS: Readonly<Record<string, (record: AclRecord, wanted: string) => bo
 const NOT_CLONED =
   "AccessorID SecretID Policies Roles ServiceIdentities NodeIdentities TemplatedPolicies Local AuthMethod ExpirationTTL ExpirationTime CreateTime Rules Legacy";
 const READ: ConsulRoute = {
-  config: {},
+  ...PLAIN,
+  kind: "wait",
   takes: [...OF_BLOCKING, ...Object.keys(FILTERS)],
   refuses: { expanded: "expanded is not supported; read the token's policies and roles" },
 };
 
 export function registerAcls(routes: ConsulRoutes, context: ConsulContext): void {
   const bodyLimit = Math.min(ACL_LIMITS.bytes, context.config.bodyLimitBytes);
-  const change = { access: "auth:manage", config: {} } as const;
+  const change = { access: "auth:manage", kind: "plain" } as const;
   const keySets = new KeySets();
   registerLogin(routes, context, keySets);
   for (const [kind, path, listPath, omitted] of PATHS) {
@@ -88,7 +82,7 @@ export function registerAcls(routes: ConsulRoutes, context: ConsulContext): void
     routes.add(`GET acl/${listPath}`, READ, (call) => list(call, context, kind, omitted));
     routes.add(`DELETE acl/${path}/*`, change, (call) => remove(call, context, kind, path));
   }
-  routes.add("GET acl/mistakes", { config: {} }, async (call) =>
+  routes.add("GET acl/mistakes", PLAIN, async (call) =>
     mistakesIn(await ready(call, context, [TO_READ])),
   );
   routes.add("PUT acl/bootstrap", { ...change, bodyLimit }, (call) => bootstrap(call, context));
@@ -201,18 +195,16 @@ async function list(
   kind: AclKind,
   omitted: string,
 ): Promise<unknown> {
-  const { query, reply, request } = call;
+  const { query } = call;
   const store = await ready(call, context, [TO_READ]);
   const filters = Object.entries(FILTERS).filter(([name]) => query.text(name) !== "");
-  await request.room.holdPage();
-  const pieces = piecesOf(store.pages(kind.type), (page) =>
-    query.json(
-      page
+  return sendPages(call, context, [TO_READ], async function* () {
+    for await (const page of store.pages(kind.type)) {
+      yield page
         .filter((record) => filters.every(([name, holds]) => holds(record, query.text(name))))
-        .map((record) => ({ ...store.show(kind, record), [omitted]: undefined })),
-    ),
-  );
-  return reply.type(JSON_TYPE).send(Readable.from(pieces, { objectMode: false, highWaterMark: 1 }));
+        .map((record) => ({ ...store.show(kind, record), [omitted]: undefined }));
+    }
+  });
 }
 
 /** Judges the client, waits as its query asks, and tells the index, which all records share. */
@@ -232,7 +224,7 @@ async function ready(
   if (index === store.index) {
     const rules = { waitMs, consistency: "local", sight: async () => String(store.index) } as const;
     await waits.run(
-      reply.raw,
+      reply,
       rules,
       async (signal) => void (signal.aborted || (await once(signal, "abort"))),
     );

@@ -3,7 +3,7 @@ import { CaucusError } from "@caucus/base";
 import { type AclRecord, ANONYMOUS_TOKEN } from "@caucus/kv/internal";
 import { type CallerRights, rightsOf } from "@caucus/node/internal";
 import { type Claims, verifyLogin } from "@caucus/security/internal";
-import { bearerOf, invalid, quote } from "@caucus/server/internal/http";
+import { bearerOf, invalid, PLAIN, quote } from "@caucus/server/internal/http";
 import { KnownRefusal } from "../calls/refusals.ts";
 import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { compileFilter } from "../filter/compile-filter.ts";
@@ -30,11 +30,11 @@ export function registerLogin(
   context: ConsulContext,
   keySets: KeySets,
 ): void {
-  const route = { config: {}, bodyLimit: Math.min(BODY_BYTES_MAX, context.config.bodyLimitBytes) };
+  const route = { ...PLAIN, bodyLimit: Math.min(BODY_BYTES_MAX, context.config.bodyLimitBytes) };
   routes.add("POST acl/login", route, (call) => login(call, context, keySets));
   routes.add("POST acl/logout", route, async (call) => {
     const store = storeOf(call, context, true);
-    const token = tokenOf(store, rightsOf(call.request.caller));
+    const token = tokenOf(store, rightsOf(call.request.context.caller));
     if (token === undefined || documentOf(token)["AuthMethod"] === undefined)
       throw new KnownRefusal(403, "Permission denied: token wasn't created via login");
     await store.delete(token);
@@ -50,7 +50,7 @@ export function tokenOf(store: AclStore, { principal }: CallerRights): AclRecord
 
 /** Nomad asks this to see whether its token works, so a credential of Caucus gets a token's form too. */
 export function ownToken(store: AclStore, { request }: ConsulCall): object {
-  const rights = rightsOf(request.caller);
+  const rights = rightsOf(request.context.caller);
   const SecretID = sentSecretOf(request);
   const token = tokenOf(store, rights);
   if (token !== undefined && token.name !== ANONYMOUS_TOKEN)
@@ -80,7 +80,9 @@ async function login(call: ConsulCall, context: ConsulContext, keySets: KeySets)
   finishBody(fields);
   const refuse = (why: string): Error => {
     const error = new CaucusError("permission_denied", why, { outcome: "not_applied" });
-    return call.request.call ? context.server.refusals.note(call.request.call, error) : error;
+    return call.request.context.call
+      ? context.server.refusals.note(call.request.context.call, error)
+      : error;
   };
   const token = await store.put(TOKENS, async () => {
     const record = store.byId("method", name);
@@ -184,5 +186,6 @@ function textOf(name: string, claim: unknown): string {
 
 /** The line of the request itself can't know the id of a new record. */
 export function audit({ request }: ConsulCall, { server }: ConsulContext, details: object): void {
-  if (request.call !== undefined) server.auditor?.record("admin", request.call, "allowed", details);
+  if (request.context.call !== undefined)
+    server.auditor?.record("admin", request.context.call, "allowed", details);
 }

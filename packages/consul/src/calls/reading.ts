@@ -1,8 +1,8 @@
 /** How the routes that only members answer (keys, sessions, transactions) read and write. */
-import type { ReadOptions, WriteOptions } from "@caucus/node";
-import { ELECTION_WAIT_MS } from "@caucus/server/internal";
-import { leaderLabel } from "@caucus/server/internal/http";
-import { type ConsulCall, type ConsulContext, setIndex } from "./routes.ts";
+import type { ReadOptions, RequiredPermission, WriteOptions } from "@caucus/node";
+import { ELECTION_WAIT_MS, PAGE_BYTES, type ResponseMemory } from "@caucus/server/internal";
+import { leaderLabel, sendLong } from "@caucus/server/internal/http";
+import { type ConsulCall, type ConsulContext, JSON_TYPE, setIndex } from "./routes.ts";
 
 export function readOptionsOf({ query, request }: ConsulCall): ReadOptions {
   const maxStaleMs = query.durationMs("max_stale") || undefined;
@@ -12,12 +12,12 @@ export function readOptionsOf({ query, request }: ConsulCall): ReadOptions {
     consistency: isLocal ? "local" : "linearizable",
     maxStaleMs,
     timeoutMs,
-    ticket: request.ticket,
+    ticket: request.context,
   };
 }
 
 export function writeOptionsOf({ request }: ConsulCall, { config }: ConsulContext): WriteOptions {
-  return { forward: config.forwardWrites, ticket: request.ticket, room: request.room };
+  return { forward: config.forwardWrites, ticket: request.context, room: request.context };
 }
 
 export function tellIndex(call: ConsulCall, { config, node }: ConsulContext, index: number): void {
@@ -27,17 +27,27 @@ export function tellIndex(call: ConsulCall, { config, node }: ConsulContext, ind
   setIndex(call.reply, Math.max(1, index), !isLocal || leaderLabel(node) !== undefined, contactMs);
 }
 
-/** Joins the arrays of all pages. */
-export async function* piecesOf<Page>(
-  pages: AsyncIterable<Page>,
-  arrayOf: (page: Page) => string,
-): AsyncGenerator<string> {
-  let before = "[";
-  for await (const page of pages) {
-    const items = arrayOf(page).slice(1, -1);
-    if (items === "") continue;
-    yield before + items;
-    before = ",";
+/** Sends the items of all pages as one array, which has no single revision. */
+export async function sendPages(
+  { query, reply, request }: ConsulCall,
+  { server }: ConsulContext,
+  permissions: readonly RequiredPermission[],
+  pages: () => AsyncIterator<readonly object[]>,
+): Promise<unknown> {
+  async function* pieces(memory: ResponseMemory): AsyncGenerator<Uint8Array> {
+    let before = "[";
+    for (const source = pages(); ; ) {
+      const { done, value } = await memory.readPage(PAGE_BYTES, () => source.next());
+      if (done === true) break;
+      if (value.length === 0) continue;
+      yield Buffer.from(before + query.json(value).slice(1, -1));
+      before = ",";
+    }
+    yield Buffer.from(before === "[" ? "[]" : "]");
   }
-  yield before === "[" ? "[]" : "]";
+  const response = await server.longResponses.get(request.context, {
+    permissions,
+    build: async (memory) => ({ revision: 0, ...(await memory.gather(pieces(memory))) }),
+  });
+  return sendLong(reply.type(JSON_TYPE), response);
 }

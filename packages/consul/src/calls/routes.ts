@@ -3,12 +3,12 @@ import type { NodeInspection } from "@caucus/node";
 import type { Server } from "@caucus/server";
 import type { Waits } from "@caucus/server/internal";
 import {
-  type HandledRequest,
+  type HttpRoute,
   hasCertificate,
   invalid,
-  OF_REGISTRY,
   type RelayedRoute,
   type RouteReply,
+  type RouteRequest,
   refuseBadEncoding,
 } from "@caucus/server/internal/http";
 import type { FastifyInstance, RouteShorthandOptions } from "fastify";
@@ -38,7 +38,7 @@ const READ_HEADERS = [NODE_HEADER, "x-consul-namespace", "x-consul-partition"];
 export const JSON_TYPE = "application/json";
 
 export interface ConsulCall {
-  readonly request: HandledRequest;
+  readonly request: RouteRequest;
   readonly reply: RouteReply;
   readonly query: Query;
   /** What stands for `*` in the path: decoded once, with its slashes. */
@@ -50,10 +50,8 @@ export interface ConsulCall {
 type Handler = (call: ConsulCall) => Promise<unknown>;
 
 export interface ConsulRoute
-  extends Pick<
-      RouteShorthandOptions,
-      "access" | "bodyLimit" | "config" | "exposeHeadRoute" | "onRequest"
-    >,
+  extends HttpRoute,
+    Pick<RouteShorthandOptions, "bodyLimit" | "config" | "exposeHeadRoute" | "onRequest">,
     Pick<RelayedRoute, "onlyReads"> {
   /** The parameters that it honours, besides those of all routes. */
   readonly takes?: readonly string[];
@@ -61,7 +59,7 @@ export interface ConsulRoute
   readonly refuses?: Readonly<Record<string, string>>;
 }
 
-/** Declares routes below `/v1`. By default, every node answers them from its copy of the registry. */
+/** Declares routes below `/v1`. */
 export class ConsulRoutes {
   readonly #app: FastifyInstance;
   readonly #prefix: string;
@@ -86,14 +84,7 @@ export class ConsulRoutes {
   /** `line` is a method and a path, such as `GET health/service/*`. */
   add(line: string, route: ConsulRoute, handle: Handler): void {
     const [method, path] = line.split(" ") as ["GET" | "PUT" | "POST" | "DELETE", string];
-    const {
-      access = OF_REGISTRY.access,
-      bodyLimit,
-      config = OF_REGISTRY.config,
-      onRequest = [],
-      refuses = {},
-      takes = [],
-    } = route;
+    const { onlyReads, refuses = {}, takes = [], ...options } = route;
     const [datacenter, waits] = [this.#datacenter, this.#waits];
     const handler: RelayedRoute["handle"] = async (request, reply) => {
       if (request.url.includes("%")) await refuseBadEncoding(request);
@@ -104,28 +95,25 @@ export class ConsulRoutes {
       const { "*": rest = "" } = request.params as { readonly "*"?: string };
       // Fastify's reply can be awaited, and then gives undefined once it is sent.
       const answer = await handle({ request, reply, query, rest, waits });
-      if (answer === reply || reply.sent || reply.raw.headersSent || reply.raw.destroyed)
+      if (answer === reply || reply.sent || reply.raw.headersSent || !request.context.isOpen)
         return reply;
       return answer === undefined ? reply.send() : reply.type(JSON_TYPE).send(query.json(answer));
     };
-    const hasOptionalBody = bodyLimit !== undefined;
+    const hasOptionalBody = route.bodyLimit !== undefined;
     const readBody = hasOptionalBody ? this.#readBody : undefined;
     const relayed = this.#readBody && {
       headers: READ_HEADERS,
       readBody,
-      onlyReads: route.onlyReads,
+      onlyReads,
       handle: handler,
       refuse: sendError,
     };
     this.#app.route({
       method,
       url: `${this.#prefix}/v1/${path}`,
-      access,
-      onRequest,
-      ...(route.exposeHeadRoute === false && { exposeHeadRoute: false }),
-      ...(bodyLimit === undefined ? {} : { bodyLimit }),
+      ...options,
       config: {
-        ...config,
+        ...route.config,
         isOfConsul: true,
         judgesOwnQuery: true,
         takes,
@@ -138,7 +126,7 @@ export class ConsulRoutes {
 }
 
 /** A client whose only credential is refused must not be served as the anonymous one. */
-function refusalOfTokenInUrl(request: HandledRequest): Error {
+function refusalOfTokenInUrl(request: RouteRequest): Error {
   const hasAnother = request.headers.authorization !== undefined || hasCertificate(request);
   return hasAnother
     ? invalid(NO_TOKEN_IN_URL)
@@ -161,5 +149,6 @@ export function setIndex(
  * Consul, the anonymous token is not told.
  */
 export function setFiltered(reply: RouteReply): void {
-  if (reply.request.standing === "user") reply.header("x-consul-results-filtered-by-acls", "true");
+  if (reply.request.context.standing === "user")
+    reply.header("x-consul-results-filtered-by-acls", "true");
 }

@@ -16,10 +16,9 @@ export const BEYOND_WAIT_MS: number = 1.1 * WAIT_MS_MAX;
  * that does not read its answer gets no more time than others.
  */
 export function outlastIdleTimeout(app: FastifyInstance, idleMs: number): void {
-  const allow = ({ query, raw: { socket } }: FastifyRequest, timeoutMs: number): void => {
-    const mayWait = "index" in Object(query) || "hash" in Object(query);
+  const allow = ({ context, raw: { socket } }: FastifyRequest, timeoutMs: number): void => {
     // An injected request has no connection.
-    if (socket.timeout !== undefined && mayWait) socket.setTimeout(timeoutMs);
+    if (socket.timeout !== undefined && context.isWaiting) socket.setTimeout(timeoutMs);
   };
   app.addHook("onRequest", (request, _reply, done) => {
     allow(request, idleMs + BEYOND_WAIT_MS);
@@ -39,7 +38,7 @@ export function whileLed<Result>(
 ): Promise<Result> {
   const { consistency = "linearizable", maxStaleMs } = options;
   const need = { consistency, maxStaleMs, leaderlessMsMax: ELECTION_WAIT_MS };
-  return waits.whileLed(reply.raw, need, () => read(options));
+  return waits.whileLed(reply, need, () => read(options));
 }
 
 /** Waits as a query on keys or sessions asks. Resolves with whether `wait` has ended by itself, or by new rights. */
@@ -52,5 +51,5 @@ export function waitAsAsked(
   const { waitMs } = call.query.blocking();
   const sight = isFiltered ? sightOf(call) : undefined;
   const rules = { consistency, maxStaleMs, leaderlessMsMax: ELECTION_WAIT_MS, waitMs, sight };
-  return call.waits.run(call.reply.raw, rules, wait);
+  return call.waits.run(call.reply, rules, wait);
 }

@@ -2,10 +2,10 @@
 import { onKeys } from "@caucus/kv";
 import { keyAfter, type ReadOptions, VALUE_BYTES_MAX } from "@caucus/node";
 import {
+  ON_KEY,
   oldKeyBytes,
   rangeOf,
-  recipientOf,
-  SMALL_ANSWER_BYTES,
+  SMALL_RESPONSE_BYTES,
   sendLong,
 } from "@caucus/server/internal/http";
 import { OF_BLOCKING } from "../calls/query.ts";
@@ -29,20 +29,21 @@ interface KeyContext extends ConsulContext {
 }
 
 export function registerKeys(routes: ConsulRoutes, context: ConsulContext): void {
-  const config = {};
   const bodyLimit = Math.min(VALUE_BYTES_MAX, context.config.bodyLimitBytes);
   const ofKeys = { ...context, waits: new KeyWaits() };
   // Consul also takes this misspelling, which its first versions had.
   const takes = [...OF_BLOCKING, "recurse", "keys", "separator", "seperator", "raw"];
-  routes.add("GET kv/*", { config, takes }, async (call) => {
+  routes.add("GET kv/*", { ...ON_KEY, kind: "wait", takes }, async (call) => {
     const isList = call.query.has("recurse") || call.query.has("keys");
     const cleaned = /^\/|\/\//.test(call.rest) ? await cleanedUrl(call, isList) : undefined;
     if (cleaned !== undefined) return call.reply.code(301).header("location", cleaned).send();
     return isList ? readList(call, ofKeys) : readKey(call, ofKeys);
   });
   const ofPut = ["cas", "flags", "acquire", "release"];
-  routes.add("PUT kv/*", { config, bodyLimit, takes: ofPut }, (call) => put(call, context));
-  routes.add("DELETE kv/*", { config, takes: ["cas", "recurse"] }, (call) => remove(call, context));
+  routes.add("PUT kv/*", { ...ON_KEY, bodyLimit, takes: ofPut }, (call) => put(call, context));
+  routes.add("DELETE kv/*", { ...ON_KEY, takes: ["cas", "recurse"] }, (call) =>
+    remove(call, context),
+  );
 }
 
 /**
@@ -74,7 +75,7 @@ async function readNotBehind<Reading extends { readonly revision: number }>(
   const reading = await whileLed(call, options, read);
   const isBehind =
     options.consistency === "local" && reading.revision < call.query.blocking().index;
-  return isBehind ? await whileLed(call, { ticket: call.request.ticket }, read) : reading;
+  return isBehind ? await whileLed(call, { ticket: call.request.context }, read) : reading;
 }
 
 async function readKey(call: ConsulCall, context: KeyContext): Promise<unknown> {
@@ -103,7 +104,7 @@ async function readKey(call: ConsulCall, context: KeyContext): Promise<unknown> 
   }
   tellIndex(call, context, record.modRevision);
   if (query.has("raw")) return reply.type("application/octet-stream").send(bufferOf(record.value));
-  if (index === 0 || record.value.length <= SMALL_ANSWER_BYTES)
+  if (index === 0 || record.value.length <= SMALL_RESPONSE_BYTES)
     return reply.type(JSON_TYPE).send(arrayOf(query, [{ key, record }]));
   return sendLargeKey(call, context, key, record.modRevision);
 }
@@ -116,21 +117,21 @@ async function sendLargeKey(
   modRevision: number,
 ): Promise<unknown> {
   const { query, reply, request, rest } = call;
-  const answer = await context.server.longAnswers.get(recipientOf(reply), {
+  const answer = await context.server.longResponses.get(request.context, {
+    permissions: [onKeys("read", { key })],
     name: `key ${query.has("pretty")} ${rest}`,
     revision: modRevision,
     isCached: true,
-    async build({ pageBytes, scope }) {
+    async build(memory) {
       const { record, revision } = await request.caller.keyValues.get(key, {
         consistency: "local",
       });
       if (record === undefined) return { revision, pieces: [] };
-      if (scope === "page" && record.value.length > pageBytes) return undefined;
+      memory.require(Math.ceil(record.value.length / 0.75));
       const pieces = [Buffer.from(arrayOf(query, [{ key, record }]))];
       return { revision: record.modRevision, pieces };
     },
   });
-  await request.caller.require([onKeys("read", { key })]);
   tellIndex(call, context, answer.built.revision);
   if (answer.built.pieces.length === 0) return reply.code(404).send();
   return sendLong(reply.type(JSON_TYPE), answer);
@@ -138,7 +139,6 @@ async function sendLargeKey(
 
 async function readList(call: ConsulCall, context: KeyContext): Promise<unknown> {
   const { query, reply, request, rest } = call;
-  const { caller } = request;
   const { server, waits } = context;
   const range = rangeOf(rest, undefined);
   const { index } = query.blocking();
@@ -151,17 +151,15 @@ async function readList(call: ConsulCall, context: KeyContext): Promise<unknown>
   const { revision } = await barrier();
   const keys = readableKeys(call, range);
   if (keys.filter !== "") setFiltered(reply);
-  const recipient = recipientOf(reply);
-  const answer = await server.longAnswers.get(recipient, listPlan(call, keys, revision));
+  const answer = await server.longResponses.get(request.context, listPlan(call, keys, revision));
   const { built } = answer;
   const { tally } = built;
-  await caller.require(keys.parts.map((part) => onKeys("read", part)));
   const told = await waits.indexOf(call, keys, { revision: built.revision, ...tally }, isQuiet);
   tellIndex(call, context, told);
   if (tally.count === 0 && !(rest === "" && query.has("keys"))) return reply.code(404).send();
   // The number of keys in a streamed list is known only at its end.
   if (tally.count === undefined)
-    recipient.onClose(() => {
+    request.context.onClose(() => {
       if (tally.count !== undefined && !tally.hasSkipped) waits.answered(keys, told, tally.count);
     });
   return sendLong(reply.type(JSON_TYPE), answer);

@@ -1,5 +1,6 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
-import { type AnswerPlan, type Built, PagedList } from "@caucus/server/internal";
+import { onKeys } from "@caucus/kv";
+import { type Built, PagedList, type ResponsePlan } from "@caucus/server/internal";
 import type { ConsulCall } from "../calls/routes.ts";
 import { CONSUL_PAGE, type ListPage, type ListStyle, SKIPPED_KEYS_MIN } from "./list-formats.ts";
 import type { ReadableKeys } from "./readable-keys.ts";
@@ -23,22 +24,22 @@ export function listPlan(
   call: ConsulCall,
   keys: ReadableKeys,
   revision: number,
-): AnswerPlan<BuiltList> {
+): ResponsePlan<BuiltList> {
   const { query, rest: prefix } = call;
   const keysOnly = query.has("keys");
   const separator = keysOnly ? query.text("separator") || query.text("seperator") : undefined;
   const isPretty = query.has("pretty");
   return {
+    permissions: keys.parts.map((part) => onKeys("read", part)),
     name: JSON.stringify([prefix, separator, isPretty, keys.filter]),
     revision,
     isCached: true,
     async build(memory) {
       const style: ListStyle = { isPretty, prefix, separator };
-      const options = { keysOnly, ticket: call.request.ticket };
+      const options = { keysOnly, ticket: call.request.context };
       const encoding = { format: CONSUL_PAGE, argument: style };
       const list = new PagedList({ keyValues: keys, range: keys.range, options, encoding }, memory);
-      const pages = await list.pages();
-      if (pages === undefined) return undefined;
+      const pages = await list.pages(true);
       const tally = { newest: 0, hasSkipped: false };
       const { pieces, rest } = await memory.gather(joined(list, pages, style, tally));
       return { revision: list.latest, pieces, rest, tally };

@@ -32,9 +32,10 @@ export function readableKeys(call: ConsulCall, range: KeyRange): ReadableKeys {
           next: undefined,
           revision: (await keyValues.history(options)).revision,
         };
-      const { encoded, entries, next, revision } = await keyValues.list(part, limit, options);
+      const listing = await keyValues.list(part, limit, options);
       const later = parts[at + 1] && commonPart(parts[at + 1] as KeyRange, wanted);
-      return { encoded, entries, next: next ?? later?.from, revision };
+      const { encoded, entries, next, nextBytes, revision } = listing;
+      return { encoded, entries, next: next ?? later?.from, nextBytes, revision };
     },
     openView: () => keyValues.openView(parts[0] ?? range),
     watch({ revision }, sink) {

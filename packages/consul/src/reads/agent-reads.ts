@@ -11,7 +11,14 @@ import {
   worstOf,
 } from "@caucus/registry";
 import { isImplicit, isOfMember } from "@caucus/registry/internal";
-import { invalid, prefers, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import {
+  invalid,
+  OF_REGISTRY,
+  prefers,
+  quote,
+  registryOf,
+  userOf,
+} from "@caucus/server/internal/http";
 import { onNode, requireAcl } from "../calls/acl-checks.ts";
 import { TEXT_TYPE } from "../calls/errors.ts";
 import type { ConsulConfig, ConsulContext } from "../calls/routes.ts";
@@ -31,7 +38,8 @@ import {
 const STATUS_CODES = { passing: 200, warning: 429, critical: 503, maintenance: 503 } as const;
 
 export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulContext): void {
-  routes.add("GET agent/services", { takes: ["filter"] }, async (call) => {
+  const ofHealth = { ...OF_REGISTRY, takes: ["format"] };
+  routes.add("GET agent/services", { ...OF_REGISTRY, takes: ["filter"] }, async (call) => {
     const { instances } = await ownOf(call, config);
     return mapOf(
       call,
@@ -42,7 +50,7 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
         .map((each) => [each.id, serviceBody(each)]),
     );
   });
-  routes.add("GET agent/checks", { takes: ["filter"] }, async (call) => {
+  routes.add("GET agent/checks", { ...OF_REGISTRY, takes: ["filter"] }, async (call) => {
     const { checksOf, instances, listsNode, ofNode } = await ownOf(call, config);
     const checks = [...(listsNode ? ofNode : []), ...instances.flatMap(checksOf)];
     return mapOf(
@@ -52,8 +60,10 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
       checks.map((check) => [check.CheckID, check]),
     );
   });
-  routes.add("GET agent/service/*", { takes: ["hash"] }, (call) => readService(call, config));
-  routes.add("GET agent/health/service/id/*", { takes: ["format"] }, async (call) => {
+  routes.add("GET agent/service/*", { ...OF_REGISTRY, kind: "wait", takes: ["hash"] }, (call) =>
+    readService(call, config),
+  );
+  routes.add("GET agent/health/service/id/*", ofHealth, async (call) => {
     const own = await ownOf(call, config);
     return sendHealth(
       call,
@@ -62,7 +72,7 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
       ([only]) => only,
     );
   });
-  routes.add("GET agent/health/service/name/*", { takes: ["format"] }, async (call) => {
+  routes.add("GET agent/health/service/name/*", ofHealth, async (call) => {
     await requireAcl(call, config, { resource: "service", access: "read", name: call.rest });
     const [own, name] = [await ownOf(call, config), foldCase(call.rest)];
     return sendHealth(
@@ -88,7 +98,7 @@ async function readService(call: ConsulCall, config: ConsulConfig): Promise<obje
   if (query.text("hash") !== "") {
     const sight = config.security && userOf(request, config).discoverable;
     const rules = { waitMs: query.blocking().waitMs, consistency: "local", sight } as const;
-    await waits.run(reply.raw, rules, async (signal) => {
+    await waits.run(reply, rules, async (signal) => {
       while (!signal.aborted) {
         const seen = indexOfTopic(registry.catalog(), "services");
         if ((await read()).ContentHash !== query.text("hash")) return;

@@ -1,5 +1,7 @@
 /** `GET /v1/catalog/…`: what is registered, whatever its health. */
+
 import type { ServiceEntry } from "@caucus/registry";
+import { OF_REGISTRY } from "@caucus/server/internal/http";
 import type { ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import {
   FLAT_SHAPE,
@@ -23,7 +25,7 @@ import {
 } from "./registry-reads.ts";
 
 export function registerCatalogReads(routes: ConsulRoutes, context: ConsulContext): void {
-  routes.add("GET catalog/datacenters", { access: "public" }, async ({ query }) => [
+  routes.add("GET catalog/datacenters", { ...OF_REGISTRY, access: "public" }, async ({ query }) => [
     query.datacenter,
   ]);
   // `ModifyIndex` also rises with health, which does not concern this list.

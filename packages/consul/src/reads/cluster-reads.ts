@@ -4,8 +4,8 @@ import { aclAllows, spellingOf } from "@caucus/kv/internal";
 import { type GossipedNode, type NodeStatus, toHave } from "@caucus/node";
 import { foldCase } from "@caucus/registry";
 import {
-  ABOUT_NODE,
   knownNodes,
+  OF_REGISTRY,
   raftStatus,
   registryOf,
   userOf,
@@ -24,7 +24,7 @@ const STATUS_NUMBERS = { unknown: 0, live: 1, left: 3, dead: 4 } as const;
 export function registerClusterReads(routes: ConsulRoutes, context: ConsulContext): void {
   const { config, node } = context;
   const { datacenter, version } = config.consul;
-  routes.add("GET agent/self", {}, async (call) => {
+  routes.add("GET agent/self", OF_REGISTRY, async (call) => {
     await requireAcl(call, config, onNode(config, "agent", "read"));
     const { registry } = registryOf(config);
     const nodeName = spelledNode(config);
@@ -76,7 +76,9 @@ function registerNodeLists(routes: ConsulRoutes, { config, node }: ConsulContext
   const ofGossip = {
     access: "gossip:read",
     // An agent without gossip knows no versions and roles of the others, so it asks a member.
-    config: { ...(config.gossip && ABOUT_NODE), isOpenToAcl: true },
+    servedBy: config.gossip ? "node" : "member",
+    kind: "plain",
+    config: { isOpenToAcl: true },
     takes: ["wan"],
     refuses: { filter: "the members can't be filtered" },
   } as const;
@@ -101,10 +103,10 @@ function registerNodeLists(routes: ConsulRoutes, { config, node }: ConsulContext
   // Clients ask these without a token, to find out whether the cluster works.
   routes.add(
     "GET status/leader",
-    { access: "public", config: {} },
+    { access: "public", kind: "plain" },
     async () => raftStatus(node).leader?.rpcAddress ?? "",
   );
-  routes.add("GET status/peers", { access: "public", config: {} }, async () =>
+  routes.add("GET status/peers", { access: "public", kind: "plain" }, async () =>
     raftStatus(node).peers.flatMap(({ member, role }) =>
       role === "voter" ? member.rpcAddress : [],
     ),

@@ -3,7 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { GossipedNode, NodeStatus } from "@caucus/node";
 import { asConsulArchive } from "@caucus/node/internal";
-import { backupsOf, raftStatus, sendBackup } from "@caucus/server/internal/http";
+import { openBackup } from "@caucus/server/internal";
+import { raftStatus, sendBackup } from "@caucus/server/internal/http";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import type { ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { namedMembers } from "./cluster-reads.ts";
@@ -26,16 +27,16 @@ interface Health {
 }
 
 export function registerOperatorReads(routes: ConsulRoutes, context: ConsulContext): void {
-  const ofBackup = { access: "backup", config: {}, exposeHeadRoute: false } as const;
+  const ofBackup = { access: "backup", kind: "plain", exposeHeadRoute: false } as const;
   routes.add("GET snapshot", ofBackup, async (call) => {
-    const backup = await backupsOf(context.config).open(readOptionsOf(call));
+    const backup = await openBackup(call.request.context, context.config, readOptionsOf(call));
     const { manifest } = backup;
     tellIndex(call, context, manifest.revision);
     return sendBackup(call.reply, backup, context.config, (bytes) =>
       asConsulArchive(bytes, manifest),
     );
   });
-  const ofCluster = { access: "cluster:view", config: {} } as const;
+  const ofCluster = { access: "cluster:view", kind: "plain" } as const;
   routes.add("GET operator/raft/configuration", ofCluster, async () => {
     const status = raftStatus(context.node);
     // The version is that of Consul's own protocol, and this is Consul's word for a server without one.

@@ -11,7 +11,7 @@ import {
   type Topic,
 } from "@caucus/registry";
 import { entriesOfName, isImplicit, registeredName } from "@caucus/registry/internal";
-import { invalid, recipientOf, registryOf, sendLong, userOf } from "@caucus/server/internal/http";
+import { invalid, OF_REGISTRY, registryOf, sendLong, userOf } from "@caucus/server/internal/http";
 import { OF_BLOCKING, type Query } from "../calls/query.ts";
 import type { ConsulContext } from "../calls/routes.ts";
 import {
@@ -65,7 +65,7 @@ export function addRead(
 ): void {
   const { config } = context;
   const takes = [...OF_BLOCKING, "filter", ...read.takes];
-  routes.add(`GET ${path}`, { takes }, async (call) => {
+  routes.add(`GET ${path}`, { ...OF_REGISTRY, kind: "wait", takes }, async (call) => {
     const { query, request, rest: name } = call;
     if (read.of !== undefined && name === "") throw invalid(`the path must end with a ${read.of}`);
     const { registry } = registryOf(config);
@@ -99,18 +99,19 @@ async function answerRead(
   const { slices } = config;
   const asked = await sceneNow();
   const [sight, stamp, index] = [sightOf(read, asked), stampOf(read, asked), indexOf(read, asked)];
-  const answer = await server.longAnswers.get(recipientOf(reply), {
+  const answer = await server.longResponses.get(call.request.context, {
+    permissions: [],
     name: sight && `${sight} ${stamp} ${path} ${query.variant()} ${asked.near}/${asked.name}`,
     isCached: true,
     async build(memory) {
       const scene = await sceneNow();
-      return slices.callFor(call.request.ticket, "ordinary", async () => {
+      return slices.callFor(call.request.context, "ordinary", async () => {
         const isLater = stampOf(read, scene) !== stamp;
         // The stamp of a service without instances comes back, so it must not name another answer.
         const isPrivate = sightOf(read, scene) !== sight || (isLater && stamp === 0);
         const laterIndex = isLater || isPrivate ? indexOf(read, scene) : undefined;
         const pieces = await writePieces(read.write(scene), memory, slices);
-        return pieces && { revision: 0, pieces, isPrivate, laterIndex };
+        return { revision: 0, pieces, isPrivate, laterIndex };
       });
     },
   });
@@ -151,7 +152,7 @@ async function waitAsAsked(
     followsRegistry: !query.has("stale"),
     sight,
   } as const;
-  await waits.run(reply.raw, rules, async (signal) => {
+  await waits.run(reply, rules, async (signal) => {
     // An index that the cluster never had is not waited for. One that falls means that a right has ended.
     while (!signal.aborted && index <= catalog.head.index && indexOf(read, scene) === first) {
       const topic = topicOf(read, scene);

@@ -1,15 +1,14 @@
 /** `session/info`, `list` and `node`. All sessions have one index. An agent passes these requests on. */
-import { Readable } from "node:stream";
 import type { ReadOptions, RequiredPermission } from "@caucus/node";
 import { type ConsulSessionListing, may } from "@caucus/node/internal";
 import { foldCase } from "@caucus/registry";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
-import { invalid } from "@caucus/server/internal/http";
+import { invalid, PLAIN } from "@caucus/server/internal/http";
 import { aclOf } from "../calls/acl-checks.ts";
 import { OF_BLOCKING } from "../calls/query.ts";
-import { piecesOf, readOptionsOf, tellIndex } from "../calls/reading.ts";
+import { readOptionsOf, sendPages, tellIndex } from "../calls/reading.ts";
 import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
-import { JSON_TYPE, setFiltered } from "../calls/routes.ts";
+import { setFiltered } from "../calls/routes.ts";
 import { waitAsAsked, whileLed } from "../calls/waiting.ts";
 import { sessionBody } from "./session-bodies.ts";
 import { idIn, NO_SESSION } from "./session-writes.ts";
@@ -24,7 +23,7 @@ const TO_SEE_ALL: RequiredPermission = {
 type Read = (options: ReadOptions) => Promise<ConsulSessionListing>;
 
 export function registerSessionReads(routes: ConsulRoutes, context: ConsulContext): void {
-  const route = { config: {}, takes: OF_BLOCKING };
+  const route = { ...PLAIN, kind: "wait", takes: OF_BLOCKING } as const;
   routes.add("GET session/info/*", route, async (call) => {
     const [id, reads] = [idIn(call), call.request.caller.keyValues.consul];
     const { sessions } = await readAsAsked(call, context, (options) =>
@@ -44,26 +43,22 @@ async function list(
   context: ConsulContext,
   node: string | undefined,
 ): Promise<unknown> {
-  const { query, reply, request } = call;
+  const { reply, request } = call;
   const { caller } = request;
   const read = (options: ReadOptions, after?: string): Promise<ConsulSessionListing> =>
     visiblePage(call, { node, after }, options);
   const first = await readAsAsked(call, context, read);
   if (!may(caller, TO_SEE_ALL)) setFiltered(reply);
-  if (first.sessions.length <= PAGE_SESSIONS)
-    return first.sessions.map((each) => sessionBody(each, context.config));
-  await request.room.holdPage();
+  const bodiesOf = ({ sessions }: ConsulSessionListing): object[] =>
+    sessions.map((each) => sessionBody(each, context.config));
+  if (first.sessions.length <= PAGE_SESSIONS) return bodiesOf(first);
   // Later pages may be newer than the index. Then the next blocking query is answered at once.
-  async function* pages(): AsyncGenerator<ConsulSessionListing> {
+  return sendPages(call, context, [], async function* () {
     let page = first;
     for (; page.next !== undefined; page = await read({ consistency: "local" }, page.next))
-      yield page;
-    yield page;
-  }
-  const pieces = piecesOf(pages(), ({ sessions }) =>
-    query.json(sessions.map((each) => sessionBody(each, context.config))),
-  );
-  return reply.type(JSON_TYPE).send(Readable.from(pieces, { objectMode: false, highWaterMark: 1 }));
+      yield bodiesOf(page);
+    yield bodiesOf(page);
+  });
 }
 
 /**
@@ -85,7 +80,7 @@ async function visiblePage(
     const page = await reads.sessions(query, { consistency: "local" });
     sessions.push(...page.sessions);
     next = page.next;
-  } while (next !== undefined && sessions.length <= PAGE_SESSIONS && !call.reply.raw.destroyed);
+  } while (next !== undefined && sessions.length <= PAGE_SESSIONS && call.request.context.isOpen);
   return { sessions, next, index: empty.index };
 }
 

@@ -4,7 +4,7 @@ import { TO_HAVE_LEASES } from "@caucus/kv";
 import { isSessionId, leaseOfSession, subjectsOfLease } from "@caucus/kv/internal";
 import { may } from "@caucus/node/internal";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
-import { invalid, quote, registryOf } from "@caucus/server/internal/http";
+import { invalid, PLAIN, quote, registryOf } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import { aclOf } from "../calls/acl-checks.ts";
 import { writeOptionsOf } from "../calls/reading.ts";
@@ -27,18 +27,24 @@ export function registerSessionWrites(routes: ConsulRoutes, context: ConsulConte
   const onRequest = async ({ headers, routeOptions }: FastifyRequest): Promise<void> => {
     if (routeOptions.config.isPassedOn) headers[NODE_HEADER] = registry?.registry.nodeName ?? "";
   };
-  routes.add("PUT session/create", { config: {}, bodyLimit, onRequest }, (call) =>
+  routes.add("PUT session/create", { ...PLAIN, bodyLimit, onRequest }, (call) =>
     create(call, context),
   );
-  routes.add("PUT session/renew/*", { config: { isRepeatable: true } }, (call) =>
-    whileLed(call, {}, () => renew(call, context)),
+  routes.add(
+    "PUT session/renew/*",
+    { ...PLAIN, kind: "renewal", config: { isRepeatable: true } },
+    (call) => whileLed(call, {}, () => renew(call, context)),
   );
-  routes.add("PUT session/destroy/*", { config: { isRepeatable: true } }, async (call) => {
-    const command = { kind: "destroy-consul-session", id: idIn(call) } as const;
-    await requireSessions(call);
-    await call.request.caller.keyValues.write(command, writeOptionsOf(call, context));
-    return true;
-  });
+  routes.add(
+    "PUT session/destroy/*",
+    { ...PLAIN, config: { isRepeatable: true } },
+    async (call) => {
+      const command = { kind: "destroy-consul-session", id: idIn(call) } as const;
+      await requireSessions(call);
+      await call.request.caller.keyValues.write(command, writeOptionsOf(call, context));
+      return true;
+    },
+  );
 }
 
 /**

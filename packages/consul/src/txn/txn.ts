@@ -9,7 +9,7 @@ import {
 } from "@caucus/kv/internal";
 import { COMMAND_BYTES_MAX, type KeyEntry, onKeys } from "@caucus/node";
 import { may } from "@caucus/node/internal";
-import { readJsonBody } from "@caucus/server/internal/http";
+import { PLAIN, readJsonBody } from "@caucus/server/internal/http";
 import { aclOf } from "../calls/acl-checks.ts";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import {
@@ -38,11 +38,11 @@ const NO_RECORD = {
 
 export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void {
   const bodyLimit = Math.min(BODY_BYTES_MAX, context.config.bodyLimitBytes);
-  const route = { config: {}, bodyLimit, takes: ["max_stale"], onlyReads: hasOnlyReads };
+  const route = { ...PLAIN, bodyLimit, takes: ["max_stale"], onlyReads: hasOnlyReads };
   routes.add("PUT txn", route, async (call) => {
     const given = operationsIn(call.request.body);
     const operations = given.filter((each) => typeof each !== "string");
-    call.request.ticket.key = operations[0]?.key;
+    call.request.context.key = operations[0]?.key;
     const readable = await restrictionOf(call, operations);
     const txn: RestrictedTxn = { kind: "consul-txn", operations, readable };
     const problems =
@@ -94,7 +94,7 @@ async function run(
   const { operations, readable } = txn;
   if (!operations.every(onlyReads)) return writeTxn(call, context, operations, readable);
   const reads = call.request.caller.keyValues.consul;
-  const options = { ...readOptionsOf(call), room: call.request.room };
+  const options = { ...readOptionsOf(call), room: call.request.context };
   const result = await whileLed(call, options, () => reads.transact(txn, options));
   tellIndex(call, context, result.revision);
   const KnownLeader = call.reply.getHeader("x-consul-knownleader") === "true";

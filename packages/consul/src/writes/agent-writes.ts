@@ -1,7 +1,7 @@
 /** `PUT /v1/agent/…`: the instances and checks of the node that is asked. */
 import { CaucusError } from "@caucus/base";
 import { type CheckResult, clipOutput, type RegistryWrites } from "@caucus/registry";
-import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import { invalid, OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/internal/http";
 import { aclLacks, onNode, requireAcl, seesNode } from "../calls/acl-checks.ts";
 import type { ConsulCall, ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import {
@@ -22,42 +22,46 @@ export function writesOf({ request }: ConsulCall, config: ConsulConfig): Registr
 export function registerAgentWrites(routes: ConsulRoutes, { config }: ConsulContext): void {
   const bodyLimit = Math.min(DEFINITION_BYTES_MAX, config.bodyLimitBytes);
   const replacing = "replace-existing-checks";
-  routes.add("PUT agent/service/register", { bodyLimit, takes: [replacing] }, (call) => {
-    const keepsChecks = !call.query.boolean(replacing);
-    return writesOf(call, config).register(
-      readRegistration(new Fields("the body", call.request.body)),
-      { keepsChecks },
-    );
-  });
-  routes.add("PUT agent/service/deregister/*", {}, async (call) => {
+  routes.add(
+    "PUT agent/service/register",
+    { ...OF_REGISTRY, bodyLimit, takes: [replacing] },
+    (call) => {
+      const keepsChecks = !call.query.boolean(replacing);
+      return writesOf(call, config).register(
+        readRegistration(new Fields("the body", call.request.body)),
+        { keepsChecks },
+      );
+    },
+  );
+  routes.add("PUT agent/service/deregister/*", OF_REGISTRY, async (call) => {
     const id = nameIn(call, "the id of a service");
     await requireService(call, config, id);
     await writesOf(call, config).deregister({ id });
   });
   const takes = ["enable", "reason"];
-  routes.add("PUT agent/service/maintenance/*", { takes }, (call) =>
+  routes.add("PUT agent/service/maintenance/*", { ...OF_REGISTRY, takes }, (call) =>
     writesOf(call, config).setMaintenance(
       { id: nameIn(call, "the id of a service") },
       reasonIn(call),
     ),
   );
-  routes.add("PUT agent/maintenance", { takes }, (call) =>
+  routes.add("PUT agent/maintenance", { ...OF_REGISTRY, takes }, (call) =>
     writesOf(call, config).setMaintenance({ id: "" }, reasonIn(call)),
   );
-  routes.add("PUT agent/leave", {}, async (call) => {
+  routes.add("PUT agent/leave", OF_REGISTRY, async (call) => {
     await requireAcl(call, config, onNode(config, "agent", "write"));
     await writesOf(call, config).removeNode(
       registryOf(config).registry.nodeName,
       "its node has left",
     );
   });
-  routes.add("PUT agent/reload", {}, async (call) => {
+  routes.add("PUT agent/reload", OF_REGISTRY, async (call) => {
     if (!(await requireAcl(call, config, onNode(config, "agent", "write"))))
       await userOf(call.request, config).require("register", "");
     await registryOf(config).reload?.();
   });
   // A removed node leaves no record, so `prune` always holds.
-  routes.add("PUT agent/force-leave/*", { takes: ["prune"] }, async (call) => {
+  routes.add("PUT agent/force-leave/*", { ...OF_REGISTRY, takes: ["prune"] }, async (call) => {
     await requireAcl(call, config, { resource: "operator", access: "write" });
     await writesOf(call, config).removeNode(nameIn(call, "a node"));
   });
@@ -65,13 +69,13 @@ export function registerAgentWrites(routes: ConsulRoutes, { config }: ConsulCont
 }
 
 function registerCheckWrites(routes: ConsulRoutes, config: ConsulConfig, bodyLimit: number): void {
-  routes.add("PUT agent/check/register", { bodyLimit }, (call) => {
+  routes.add("PUT agent/check/register", { ...OF_REGISTRY, bodyLimit }, (call) => {
     const fields = new Fields("the body", call.request.body);
     const [name, id] = [required(fields, "Name"), fields.text("ServiceID")];
     const checkId = [fields.text("ID"), fields.text("CheckID")].find((each) => each !== "") ?? name;
     return writesOf(call, config).setCheck({ id }, readCheck(fields, checkId, name));
   });
-  routes.add("PUT agent/check/deregister/*", {}, (call) =>
+  routes.add("PUT agent/check/deregister/*", OF_REGISTRY, (call) =>
     onCheck(call, config, (writes, id) =>
       requireService(call, config, id).then(() => writes.removeCheck({ id }, call.rest)),
     ),
@@ -81,11 +85,13 @@ function registerCheckWrites(routes: ConsulRoutes, config: ConsulConfig, bodyLim
       writes.heartbeat(id, call.rest, { status, output: clipOutput(output) }),
     );
   for (const [word, status] of Object.entries(HEARTBEATS)) {
-    routes.add(`PUT agent/check/${word}/*`, { takes: ["note"] }, (call) =>
-      beat(call, { status, output: call.query.text("note") }),
+    routes.add(
+      `PUT agent/check/${word}/*`,
+      { ...OF_REGISTRY, kind: "renewal", takes: ["note"] },
+      (call) => beat(call, { status, output: call.query.text("note") }),
     );
   }
-  routes.add("PUT agent/check/update/*", { bodyLimit }, (call) => {
+  routes.add("PUT agent/check/update/*", { ...OF_REGISTRY, kind: "renewal", bodyLimit }, (call) => {
     const fields = new Fields("the body", call.request.body);
     const result = { status: statusIn(fields, ""), output: fields.text("Output") };
     fields.finish();

@@ -1,25 +1,23 @@
-/** Has each call admitted, reads its request, runs its method, and ends its ticket. */
+/** Has each call admitted, reads its request, runs its method, and records its end. */
 
 import { type DescMessage, toJson } from "@bufbuild/protobuf";
+import type { CaucusError } from "@caucus/base";
 import type { Caller } from "@caucus/node";
-import { rightsOf, type Standing, standingOf } from "@caucus/node/internal";
 import { identityOf } from "@caucus/security";
 import { Call, type Server } from "@caucus/server";
 import {
   type Applicant,
   type ClientCounts,
-  drainOf,
-  type RateLimit,
-  Ticket,
-  UNTHROTTLED_RIGHTS,
+  type Entrance,
+  EXPIRING,
+  RequestContext,
+  STOPPING,
 } from "@caucus/server/internal";
 import type { EtcdConfig } from "../options.ts";
-import { AnswerRoom } from "./answers.ts";
 import { CallCounts } from "./call-counts.ts";
-import { type Encoded, type Exchange, sizeOf } from "./exchange.ts";
-import { firstKey } from "./first-key.ts";
+import { type Encoded, type Exchange, SMALL_BYTES, sizeOf } from "./exchange.ts";
 import type { MemberView } from "./member-view.ts";
-import { type Answer, type CallContext, encode, type Method, NOBODY } from "./method.ts";
+import { type Answer, type CallContext, encode, type Method } from "./method.ts";
 import type { OpenCalls } from "./open-calls.ts";
 import { asTransient, CODES, endOfStream, etcdError, Status, statusOf } from "./status.ts";
 
@@ -28,20 +26,17 @@ const TIMEOUT_MS_MAX = 7_000;
 /** For what may take long, if its client allows it. */
 const LONG_TIMEOUT_MS_MAX = 60_000;
 
-const EXPIRING = new Status(
-  "unavailable",
-  "caucus: the certificate of this connection expires; call again",
-);
+const CALL_AGAIN = new Status("unavailable", `caucus: ${EXPIRING.message}; call again`);
 
 /** What the calls of the port share. */
-interface Shared {
+interface Shared extends Entrance {
   readonly server: Server;
   readonly member: MemberView;
   readonly config: EtcdConfig;
   readonly calls: OpenCalls;
   readonly counts: CallCounts;
   readonly series: ReturnType<Server["metrics"]["answers"]>;
-  /** The streams that would not end by themselves. */
+  /** The streams whose clients want an error from a member without a leader. */
   readonly streams: Set<Exchange>;
 }
 
@@ -51,13 +46,19 @@ export class Dispatcher {
 
   constructor(server: Server, member: MemberView, config: EtcdConfig, calls: OpenCalls) {
     const [series, streams] = [server.metrics.answers("caucus_etcd"), new Set<Exchange>()];
-    this.#shared = { server, member, config, calls, counts: this.counts, series, streams };
+    this.#shared = {
+      server,
+      member,
+      config,
+      calls,
+      counts: this.counts,
+      series,
+      streams,
+      rateLimit: config.rateLimit,
+      uncountedBytes: SMALL_BYTES,
+    };
     member.onChange(() => {
-      if (!member.isCutOff) return;
-      for (const stream of streams) if (stream.wantsLeader) stream.end(etcdError("no leader"));
-    });
-    server.stopping.addEventListener("abort", () => {
-      for (const stream of streams) stream.end(etcdError("server stopped"));
+      if (member.isCutOff) for (const stream of streams) stream.end(etcdError("no leader"));
     });
   }
 
@@ -68,23 +69,28 @@ export class Dispatcher {
 }
 
 class EtcdCall implements Applicant {
-  readonly ticket: Ticket;
-  readonly isProbe: boolean;
+  readonly context: RequestContext;
   readonly backlog: ClientCounts;
-  readonly rateLimit: RateLimit | undefined;
   readonly #shared: Shared;
   readonly #method: Method;
   readonly #exchange: Exchange;
-  /** Undefined if it needs no credential. */
-  #call: Call | undefined;
   /** For a transaction, this is known only once its request has been read. */
   #isWrite: boolean;
+  /** Whether it is a stream that would not end by itself, and has begun. */
+  #isStreaming = false;
 
   constructor(shared: Shared, method: Method, exchange: Exchange) {
-    this.ticket = new Ticket(exchange.socket, exchange);
-    this.isProbe = method.route === "Health/Check";
+    const limitMs = method.mayTakeLong === true ? LONG_TIMEOUT_MS_MAX : TIMEOUT_MS_MAX;
+    this.context = new RequestContext(shared, method, {
+      socket: exchange.socket,
+      request: exchange,
+      timeoutMs: exchange.timeoutMs,
+      stepTimeoutMs: Math.max(1, Math.min(exchange.timeoutMs ?? limitMs, limitMs)),
+      asksToWait: true,
+      carriesMessages: method.about.methodKind === "bidi_streaming",
+    });
+    exchange.attach(this.context);
     this.backlog = shared.calls.backlog;
-    this.rateLimit = shared.config.rateLimit;
     this.#shared = shared;
     this.#method = method;
     this.#exchange = exchange;
@@ -96,36 +102,24 @@ class EtcdCall implements Applicant {
     return true;
   }
 
-  authenticate(): Standing | Promise<Standing> {
+  authenticate(): Caller | undefined | Promise<Caller> {
     const { config, server } = this.#shared;
-    if (server.anybody !== undefined) return "user";
-    this.#call = callOf(this.#method, this.#exchange, config);
-    if (this.#call === undefined) return "stranger";
-    this.ticket.call = this.#call;
-    const caller = server.authenticate(this.#call);
-    return caller instanceof Promise
-      ? caller.then(rightsOf).then(standingOf)
-      : standingOf(rightsOf(caller));
-  }
-
-  /** A client may have to sign in before it can renew a lease. */
-  isNeverThrottled(): boolean {
-    const { access, isRenewal, route } = this.#method;
-    return isRenewal === true || route === "Auth/Authenticate" || UNTHROTTLED_RIGHTS.has(access);
+    this.context.call = callOf(this.#method, this.#exchange, config);
+    return this.context.call && server.authenticate(this.context.call);
   }
 
   takeSlot(): string | undefined {
-    return this.#shared.calls.take(this.#exchange, this.ticket);
+    return this.#shared.calls.take(this.#exchange, this.context);
   }
 
   abandon(): void {
-    this.#shared.server.admission.left(this.ticket, false);
+    this.#shared.server.admission.left(this.context);
     this.#shared.counts.ended(this.#method, this.#exchange.endStatus?.code ?? CODES.canceled);
   }
 
   refuse(thrown: unknown): void {
-    const { server, streams } = this.#shared;
-    const status = streams.has(this.#exchange) ? endOfStream(thrown) : statusOf(thrown);
+    const { server } = this.#shared;
+    const status = this.#isStreaming ? endOfStream(thrown) : statusOf(thrown);
     if (status.kind === "internal" && !(thrown instanceof Status))
       server.config.logger.error("a call failed", {
         method: this.#method.about.name,
@@ -135,13 +129,12 @@ class EtcdCall implements Applicant {
   }
 
   async serve(): Promise<void> {
-    const call = this.#call;
+    const { context } = this;
+    const { call, caller } = context;
     const exchange = this.#exchange;
     const method = this.#method;
-    const { anybody, auditor } = this.#shared.server;
-    const caller = call?.caller ?? anybody ?? NOBODY;
+    const { auditor } = this.#shared.server;
     try {
-      exchange.admitted(this.ticket);
       // The request mostly follows in the same chunk, and is cheaper to read once that is parsed.
       await undefined;
       const { input, methodKind } = method.about;
@@ -152,22 +145,30 @@ class EtcdCall implements Applicant {
           exchange.isOpen ? "internal" : "canceled",
           "grpc: the call has no request",
         );
-      this.ticket.key = firstKey(request);
-      // A client can hold back its request until its right has ended.
-      if (call !== undefined && call.required.length > 0) await caller.require(call.required);
+      context.key = request && method.keyOf?.(request);
+      if (call?.required.length) await context.authorizeAgain();
       if (call !== undefined && auditor?.levelOf(call.arrival.access) === "admin") {
         const body = request && toJson(input, request, { useProtoFieldName: true });
         await auditor.attempt(call, { input: { body } });
       }
       if (typeof method.isWrite === "function") this.#isWrite = method.isWrite(request);
-      this.#begin(method, exchange);
-      const context = this.#contextOf(caller);
+      this.#begin(exchange);
+      const options = Object.assign(context.options, {
+        forward: this.#shared.config.forwardWrites,
+      });
+      const ofMethod = { caller, exchange, context, options } as CallContext;
       const { output } = method.about;
       const run = async (): Promise<Encoded | undefined> =>
-        encoded(output, await method.run(request, context));
-      const answer = await (this.#isWrite ? run() : context.room.fit(run));
-      if (answer !== undefined) this.ticket.sentBytes += sizeOf(answer);
-      if (answer !== undefined) context.room.answer(output, answer);
+        encoded(output, await method.run(request, ofMethod));
+      // H29: a read whose response finds no memory drops it, and runs again.
+      const answer = await run().then((first) =>
+        this.#isWrite ? first : (context.hold(sizeOf(first ?? []))?.then(run) ?? first),
+      );
+      if (answer !== undefined) {
+        const reservation = context.sending(sizeOf(answer));
+        context.sentBytes += sizeOf(answer);
+        exchange.answer(output, answer, reservation && ((taken) => reservation.giveBack(taken)));
+      }
       this.#end(undefined, undefined);
     } catch (thrown) {
       this.refuse(thrown);
@@ -183,57 +184,49 @@ class EtcdCall implements Applicant {
     const isGone = isStream && !exchange.isOpen;
     counts.ended(method, (exchange.endStatus ?? told)?.code ?? (isGone ? CODES.canceled : 0));
     // Over HTTP/2, a stranger could keep calls open without a slot, by giving their refusals no window.
-    if (told && this.ticket.stage === "refused" && server.anybody === undefined) exchange.cut(told);
+    if (told && this.context.stage === "refused" && server.anybody === undefined)
+      exchange.cut(told);
     else exchange.end(told);
     const status = told?.httpStatus ?? 200;
-    server.admission.end(this.ticket, {
+    server.admission.end(this.context, {
       series,
       route: method.route,
       method: exchange.transport,
       status,
-      call: this.#call,
       audited: server.auditor && { status, isSuccess: told === undefined, result },
-      isMeantToLast: method.isEndless || method.isWait === true || method.access === "backup",
+      isDownload: method.access === "backup",
     });
   }
 
   /** @throws Status if this member is in no state for the call */
-  #begin(method: Method, exchange: Exchange): void {
+  #begin(exchange: Exchange): void {
     const { member, server, streams } = this.#shared;
+    const { context } = this;
     if (this.#isWrite && member.isCutOff) {
       const status = etcdError("no leader");
       exchange.turnAway(status);
       throw status;
     }
-    endBeforeCertificate(method, exchange);
-    if (method.isEndless) {
-      if (server.stopping.aborted) throw etcdError("server stopped");
-      streams.add(exchange);
-      exchange.onClose(() => streams.delete(exchange));
-    }
+    if (!this.#isWrite || context.isWaiting) context.onEnd((error) => this.#endEarly(error));
+    if (!context.isLasting || context.isWaiting) return;
+    if (server.stopping.aborted) throw etcdError("server stopped");
+    this.#isStreaming = true;
+    if (exchange.wantsLeader) streams.add(exchange);
+    context.onClose(() => streams.delete(exchange));
   }
 
-  #contextOf(caller: Caller): CallContext {
-    const { ticket } = this;
+  /**
+   * N105: clients resume watches and keep-alives after code 14. gRPC itself repeats a wait for a lock that
+   * is turned away, and its lease keeps its place in the queue. A node that stops ends such waits itself.
+   */
+  #endEarly(error: CaucusError): void {
     const exchange = this.#exchange;
-    const room = new AnswerRoom(this.#shared.server.budgets.of[ticket.standing].answers, exchange);
-    const limitMs = this.#method.mayTakeLong === true ? LONG_TIMEOUT_MS_MAX : TIMEOUT_MS_MAX;
-    const timeoutMs = Math.max(1, Math.min(exchange.timeoutMs ?? limitMs, limitMs));
-    const forward = this.#shared.config.forwardWrites;
-    const options = { timeoutMs, forward, room, ticket };
-    return { caller, exchange, room, options, ticket };
+    if (this.context.isWaiting) {
+      if (error === EXPIRING) exchange.turnAway(CALL_AGAIN);
+    } else if (error === STOPPING) exchange.end(etcdError("server stopped"));
+    else if (error === EXPIRING) exchange.end(CALL_AGAIN);
+    else exchange.end(this.context.isLasting ? endOfStream(error) : statusOf(error));
   }
-}
-
-/**
- * N105: clients resume watches and keep-alives after code 14. gRPC itself repeats a wait for a lock that
- * is turned away, and its lease keeps its place in the queue.
- */
-function endBeforeCertificate({ about, isWait }: Method, exchange: Exchange): void {
-  if (isWait !== true && about.methodKind !== "bidi_streaming") return;
-  const end = (): void => (isWait ? exchange.turnAway(EXPIRING) : exchange.end(EXPIRING));
-  const forget = drainOf(exchange.socket)?.on("end", end);
-  if (forget !== undefined) exchange.onClose(forget);
 }
 
 function encoded(schema: DescMessage, answer: Answer | undefined): Encoded | undefined {
@@ -242,7 +235,7 @@ function encoded(schema: DescMessage, answer: Answer | undefined): Encoded | und
 }
 
 function callOf(
-  { access, isOpen, isRenewal = false, route }: Method,
+  { access, isOpen, kind, route }: Method,
   { bearer, socket }: Exchange,
   { anonymousRole, certificateRole }: EtcdConfig,
 ): Call | undefined {
@@ -252,7 +245,7 @@ function callOf(
     socket,
     bearer,
     access,
-    isRenewal,
+    isRenewal: kind === "renewal",
     anonymousRole,
     certificateRole,
     describe: () => ({ action: `etcd ${route}` }),

@@ -1,6 +1,5 @@
-import type { Socket } from "node:net";
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
-import type { LongAnswer, Ticket } from "@caucus/server/internal";
+import type { LongResponse, RequestContext, Transport } from "@caucus/server/internal";
 import type { Status } from "./status.ts";
 
 /** Smaller messages are not counted in the budgets: the number of calls bounds their total. */
@@ -10,21 +9,18 @@ export const SMALL_BYTES: number = 4 * 1_024;
 export type Encoded = readonly Uint8Array[];
 
 /** One call, whether it has come over gRPC or through the JSON gateway. */
-export interface Exchange {
+export interface Exchange extends Pick<Transport, "socket" | "timeoutMs"> {
   readonly transport: "grpc" | "gateway";
-  readonly socket: Socket;
   readonly bearer: string | undefined;
   /** Whether the client wants an error from a node that has no leader. */
   readonly wantsLeader: boolean;
-  /** How long the client waits; undefined: for ever. */
-  readonly timeoutMs: number | undefined;
   readonly isOpen: boolean;
   /** The failure with which this member has ended the call, if it has. */
   readonly endStatus: Status | undefined;
   /** Whether much is waiting for the client to read it. */
   readonly isBusy: boolean;
-  /** Call this before the first read. */
-  admitted(ticket: Ticket): void;
+  /** Call this before the first read. The exchange closes the context when the call is over. */
+  attach(context: RequestContext): void;
   /**
    * The next message; undefined once the client sends no more. One read at a time. The client must
    * begin soon if it `isOnly`, and whatever follows that request is dropped.
@@ -42,15 +38,13 @@ export interface Exchange {
    * Sends the only answer, which has so many `bytes`, as fast as the client reads. Its pieces must be
    * whole fields. If the call ends before the last one, the client sees it break off.
    */
-  answerInParts(schema: DescMessage, answer: LongAnswer, bytes: number): Promise<void>;
+  answerInParts(schema: DescMessage, answer: LongResponse, bytes: number): Promise<void>;
   /** Does nothing if the call has ended already. */
   end(status?: Status): void;
   /** Ends the call at once, even if its client has not read all of it. */
   cut(status: Status): void;
   /** Ends a call that has not been executed, so that the client tries another node if it can. */
   turnAway(status: Status): void;
-  /** Called once, when the call is over for whatever reason. */
-  onClose(closed: () => void): void;
 }
 
 export function sizeOf(message: Encoded): number {

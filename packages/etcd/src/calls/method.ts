@@ -10,53 +10,36 @@ import {
   toBinary,
 } from "@bufbuild/protobuf";
 import { CaucusError } from "@caucus/base";
-import {
-  type Caller,
-  REFUSED_WITHOUT_RAFT,
-  uncheckedCaller,
-  type WriteOptions,
-} from "@caucus/node";
-import type { Access, Server } from "@caucus/server";
-import type { Ticket } from "@caucus/server/internal";
-import type { AnswerRoom } from "./answers.ts";
+import type { WriteOptions } from "@caucus/node";
+import type { MemberCaller } from "@caucus/node/internal";
+import type { Server } from "@caucus/server";
+import type { RequestContext, Route, RouteKind } from "@caucus/server/internal";
 import type { Encoded, Exchange } from "./exchange.ts";
 
 /** How long a stream that is beyond a limit waits before it tries again. */
 const PACE_MS = 250;
 
-/** The caller of a client that has shown no credential. It refuses everything: a copy has no rights. */
-export const NOBODY: Caller = { ...uncheckedCaller(REFUSED_WITHOUT_RAFT) };
-
 /** What a method gets besides its messages. */
 export interface CallContext {
-  /** {@link NOBODY} for a public method. */
-  readonly caller: Caller;
+  /** It refuses everything if the client has shown no credential. */
+  readonly caller: MemberCaller;
   readonly exchange: Exchange;
-  readonly ticket: Ticket;
-  /** The memory of its answer. */
-  readonly room: AnswerRoom;
+  readonly context: RequestContext;
   /** For all that it asks of the node. */
   readonly options: WriteOptions & { readonly timeoutMs: number };
 }
 
 type Described<Input, Output> = DescMethod & { readonly input: Input; readonly output: Output };
 
-export interface MethodOptions<Request> {
+export interface MethodOptions<Request> extends Pick<Route<Request>, "access" | "keyOf" | "kind"> {
   /** Its paths in the gateway, below `/v3/`. */
   readonly paths: readonly string[];
-  readonly access: Access | "public";
   /** Whether a client that shows no credential at all may call it too. Default false. */
   readonly isOpen?: boolean;
   /** Whether it may change something. Its answer is then never withheld. Default false. */
   readonly isWrite?: boolean | ((request: Request) => boolean);
   /** Whether it can delete so many keys that it may take up to a minute. Default false. */
   readonly mayTakeLong?: boolean;
-  /** Whether it waits for other clients, for any time. Default false. */
-  readonly isWait?: boolean;
-  /** Whether its stream ends by itself. A member that stops lets it finish. Default false. */
-  readonly isFinite?: boolean;
-  /** Whether it only renews leases, which takes a sign-in that has expired too. Default false. */
-  readonly isRenewal?: boolean;
 }
 
 export type Answer = MessageInitShape<DescMessage> | Encoded;
@@ -65,7 +48,6 @@ export interface Method extends MethodOptions<unknown> {
   readonly about: DescMethod;
   /** `Service/Name`, as metrics and the audit log call it. */
   readonly route: string;
-  readonly isEndless: boolean;
   /** Resolves with the answer or, if the method answers with a stream, once that has ended. */
   run(request: unknown, call: CallContext): Promise<Answer | undefined>;
 }
@@ -75,6 +57,27 @@ export function encode<Schema extends DescMessage>(
   message: MessageInitShape<Schema>,
 ): Uint8Array {
   return toBinary(schema, create(schema, message));
+}
+
+/** Declares a plain method. */
+export function plain(access: Route["access"], ...paths: string[]): MethodOptions<unknown> {
+  return { paths, access, kind: "plain" };
+}
+
+/** Declares a plain method that changes something, for which its handler checks the permissions. */
+export function write(...paths: string[]): MethodOptions<unknown> {
+  return { paths, access: "credential", kind: "plain", isWrite: true };
+}
+
+/** For `keyOf`. */
+export function namedKey({
+  key,
+  name,
+}: {
+  readonly key?: unknown;
+  readonly name?: unknown;
+}): unknown {
+  return key ?? name;
 }
 
 export function unary<Input extends DescMessage, Output extends DescMessage>(
@@ -121,20 +124,8 @@ function methodOf<Request>(
   run: (request: Request, call: CallContext) => Promise<unknown>,
 ): Method {
   const route = `${about.parent.name}/${about.name}`;
-  const { access, isOpen, isRenewal, isWait, isWrite, mayTakeLong, paths } = options;
-  return {
-    about,
-    route,
-    isEndless: about.methodKind !== "unary" && options.isFinite !== true,
-    paths,
-    access,
-    isOpen,
-    isRenewal,
-    isWait,
-    isWrite,
-    mayTakeLong,
-    run,
-  } as Method;
+  const { access, isOpen, isWrite, keyOf, kind, mayTakeLong, paths } = options;
+  return { about, route, paths, access, kind, keyOf, isOpen, isWrite, mayTakeLong, run } as Method;
 }
 
 /** Resolves when the client can take more. */
@@ -151,33 +142,25 @@ export function sent<Schema extends DescMessage>(
 }
 
 /**
- * Counts a further request of a stream, once its turn has come. Beyond its rate, the stream is slowed
- * down and not ended: that would end all of the client's watches or leases with it. A throttle holds
- * only for a request that opens a watch, on `watchedKey`.
+ * Admits a further request of a stream, once its turn has come. Beyond its rate or a throttle, the stream
+ * is slowed down and not ended: that would end all of the client's watches or leases with it.
  */
 export async function pace(
-  server: Server,
-  { caller, exchange, ticket }: CallContext,
-  watchedKey?: Uint8Array,
+  { admission, config }: Server,
+  { context }: CallContext,
+  kind: RouteKind,
 ): Promise<void> {
-  const { admission, config } = server;
-  ticket.key = watchedKey;
-  admission.traffic.count(ticket, 0, false);
-  while (exchange.isOpen) {
+  admission.traffic.count(context, 0, false);
+  while (context.isOpen) {
     try {
-      const refusal = watchedKey && admission.throttles.judge(ticket.caller);
+      const refusal = await config.slices.callFor(context, "ordinary", () =>
+        admission.admitMessage(context, kind),
+      );
       if (refusal !== undefined) throw refusal;
-      return await config.slices.callFor(ticket, "ordinary", () => caller.countRequest());
+      return;
     } catch (thrown) {
       if (CaucusError.from(thrown).code !== "rate_limited") throw thrown;
       await sleep(PACE_MS, undefined, { ref: false });
     }
   }
-}
-
-/** Aborted when the call is over. */
-export function closedSignal(exchange: Exchange): AbortSignal {
-  const closed = new AbortController();
-  exchange.onClose(() => closed.abort());
-  return closed.signal;
 }

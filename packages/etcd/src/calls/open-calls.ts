@@ -1,5 +1,10 @@
 import type { Server } from "@caucus/server";
-import { CallSlots, ClientCounts, type Connections, type Ticket } from "@caucus/server/internal";
+import {
+  CallSlots,
+  ClientCounts,
+  type Connections,
+  type RequestContext,
+} from "@caucus/server/internal";
 import type { Exchange } from "./exchange.ts";
 import { Status } from "./status.ts";
 
@@ -33,7 +38,8 @@ export class OpenCalls {
   }
 
   /** Returns the limit if there is no slot. */
-  take(exchange: Exchange, { client, deadlineMs, standing }: Ticket): string | undefined {
+  take(exchange: Exchange, context: RequestContext): string | undefined {
+    const { client, deadlineMs, standing } = context;
     const call = { client, standing, destroy: (): void => this.#preempt(exchange, client) };
     if (!this.#slots.take(call)) return `${CALLS_MAX} calls may be open`;
     if (standing !== "stranger" && this.#server.anybody === undefined)
@@ -42,7 +48,7 @@ export class OpenCalls {
       this.#deadlines.set(exchange, deadlineMs);
       this.#lookLater();
     }
-    exchange.onClose(() => {
+    context.onClose(() => {
       this.#deadlines.delete(exchange);
       this.#slots.giveBack(call);
     });

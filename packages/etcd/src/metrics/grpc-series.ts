@@ -42,7 +42,7 @@ export function declareGrpcSeries({ metrics }: Server, counts: CallCounts): void
         const { le, route } = line.labels;
         const [method, id] = [methods.get(String(route)), `${route}${line.suffix}${le}`];
         // etcd's alerts would take a lock that others hold for a slow member.
-        if (method === undefined || method.isWait === true) continue;
+        if (method === undefined || method.kind === "wait") continue;
         const labels = { ...labelsOf(method), ...(le !== undefined && { le }) };
         sums.set(id, { ...line, labels, value: line.value + (sums.get(id)?.value ?? 0) });
       }

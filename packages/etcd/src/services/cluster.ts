@@ -3,7 +3,7 @@ import { CaucusError } from "@caucus/base";
 import { readClientAddress } from "@caucus/kv/internal";
 import type { NodeStatus } from "@caucus/node";
 import { shortId } from "../calls/member-view.ts";
-import { type Method, NOBODY, unary } from "../calls/method.ts";
+import { type Method, plain, unary, write } from "../calls/method.ts";
 import { etcdError } from "../calls/status.ts";
 import { Cluster, type MembersResponseSchema } from "../generated/rpc_pb.ts";
 import type { ServiceParts } from "./service-parts.ts";
@@ -15,13 +15,13 @@ export function clusterMethods(parts: ServiceParts): Method[] {
   const { config, member, server } = parts;
   const { memberList, memberPromote, memberRemove } = Cluster.method;
   const change = (name: string) =>
-    ({ paths: [`cluster/member/${name}`], access: "cluster:operate", isWrite: true }) as const;
+    ({ ...write(`cluster/member/${name}`), access: "cluster:operate" }) as const;
   return [
     unary(
       memberList,
-      { paths: ["cluster/member/list"], access: "credential", isOpen: config.isMemberListOpen },
-      async (request, { caller, options }) => {
-        const isStranger = caller === NOBODY;
+      { ...plain("credential", "cluster/member/list"), isOpen: config.isMemberListOpen },
+      async (request, { context, options }) => {
+        const isStranger = server.anybody === undefined && context.call === undefined;
         // The list of a member that is still being filled may lack most of the others.
         const consistency = request.linearizable ? "linearizable" : "local";
         await server.service.history({ ...options, consistency });

@@ -10,25 +10,29 @@ export function healthMethods({ member }: ServiceParts): Method[] {
   const options = { paths: [], access: "public" } as const;
   const now = (): HealthCheckResponse_ServingStatus => (member.isCutOff ? NOT_SERVING : SERVING);
   return [
-    unary(Health.method.check, options, async ({ service }) => {
+    unary(Health.method.check, { ...options, kind: "probe" }, async ({ service }) => {
       if (service !== "") throw new Status("notFound", "unknown service");
       return { status: now() };
     }),
-    answerStream(Health.method.watch, options, async function* ({ service }, { exchange }) {
-      let wake = (): void => {};
-      const forget = member.onChange(() => wake());
-      exchange.onClose(() => forget() && wake());
-      for (let told: number | undefined; exchange.isOpen; ) {
-        const status = service === "" ? now() : SERVICE_UNKNOWN;
-        if (status !== told) yield { status };
-        else {
-          await new Promise<void>((resolve) => {
-            wake = resolve;
-          });
+    answerStream(
+      Health.method.watch,
+      { ...options, kind: "stream" },
+      async function* ({ service }, { context }) {
+        let wake = (): void => {};
+        const forget = member.onChange(() => wake());
+        context.onClose(() => forget() && wake());
+        for (let told: number | undefined; context.isOpen; ) {
+          const status = service === "" ? now() : SERVICE_UNKNOWN;
+          if (status !== told) yield { status };
+          else {
+            await new Promise<void>((resolve) => {
+              wake = resolve;
+            });
+          }
+          told = status;
         }
-        told = status;
-      }
-    }),
+      },
+    ),
   ];
 }
 

@@ -8,8 +8,10 @@ import {
   encode,
   type Method,
   pace,
+  plain,
   sent,
   unary,
+  write,
 } from "../calls/method.ts";
 import { endOfStream, etcdError } from "../calls/status.ts";
 import { Lease, LeaseRequestSchema, LeaseResponseSchema } from "../generated/rpc_pb.ts";
@@ -33,32 +35,28 @@ export function leaseMethods(parts: ServiceParts): Method[] {
   const both = (name: string): string[] => [`lease/${name}`, `kv/lease/${name}`];
   const { leaseGrant, leaseKeepAlive, leaseLeases, leaseRevoke, leaseTimeToLive } = Lease.method;
   return [
-    unary(leaseGrant, { paths: ["lease/grant"], access, isWrite: true }, async (request, call) => {
+    unary(leaseGrant, write("lease/grant"), async (request, call) => {
       const TTL = request.TTL < TTL_MIN ? TTL_MIN : request.TTL;
       if (TTL * 1_000n > LEASE_TTL_MAX_MS) throw etcdError("too large lease TTL");
       const { lease, revision } = await grant(leaseOf(request.ID), Number(TTL) * 1_000, call);
       return { header: member.header(revision), ID: idOf(lease), TTL };
     }),
-    unary(
-      leaseRevoke,
-      { paths: both("revoke"), access, isWrite: true, mayTakeLong: true },
-      async ({ ID }, call) => {
-        if (ID === 0n) throw etcdError("requested lease not found");
-        const command = { kind: "end-lease", lease: leaseOf(ID), expiredGrant: undefined } as const;
-        const { result } = await call.caller.keyValues.write(command, call.options);
-        return { header: member.header(result.revision) };
-      },
-    ),
+    unary(leaseRevoke, { ...write(...both("revoke")), mayTakeLong: true }, async ({ ID }, call) => {
+      if (ID === 0n) throw etcdError("requested lease not found");
+      const command = { kind: "end-lease", lease: leaseOf(ID), expiredGrant: undefined } as const;
+      const { result } = await call.caller.keyValues.write(command, call.options);
+      return { header: member.header(result.revision) };
+    }),
     // Patroni begins a call for each renewal, and gives up its lock instead of signing in again.
-    duplex(leaseKeepAlive, { paths: ["lease/keepalive"], access, isRenewal: true }, (call) =>
+    duplex(leaseKeepAlive, { paths: ["lease/keepalive"], access, kind: "renewal" }, (call) =>
       keepAlive(parts, call),
     ),
-    unary(leaseTimeToLive, { paths: both("timetolive"), access }, async ({ ID, keys }, call) => {
+    unary(leaseTimeToLive, plain(access, ...both("timetolive")), async ({ ID, keys }, call) => {
       const found = await ifKnown(ID, (lease) => timeToLive(lease, keys, call));
       const { pages = [], ...times } = found ?? { TTL: -1n };
       return [encode(leaseTimeToLive.output, { header: member.header(), ID, ...times }), ...pages];
     }),
-    unary(leaseLeases, { paths: both("leases"), access }, async (_request, { caller, options }) => {
+    unary(leaseLeases, plain(access, ...both("leases")), async (_request, { caller, options }) => {
       const leases: { ID: bigint }[] = [];
       for (let after = 0n; ; ) {
         const page = await caller.leases.listLeases(after, PAGE, options);
@@ -138,7 +136,7 @@ async function keepAlive({ member, server }: ServiceParts, call: CallContext): P
   let last: Promise<void> | undefined;
   let onAnswer = (): void => {};
   for (let asked = await exchange.read(LeaseRequestSchema); asked !== undefined; ) {
-    await pace(server, call);
+    await pace(server, call, "renewal");
     const renewal = renew(asked.ID, underWay.size > 0 ? last : undefined);
     last = renewal;
     underWay.add(renewal);

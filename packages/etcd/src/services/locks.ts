@@ -15,9 +15,11 @@ import type { Header } from "../calls/member-view.ts";
 import {
   answerStream,
   type CallContext,
-  closedSignal,
   type Method,
+  namedKey,
+  plain,
   unary,
+  write,
 } from "../calls/method.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import { Election, type LeaderKey } from "../generated/election_pb.ts";
@@ -31,26 +33,27 @@ const DEFAULT_TTL_MS = 60_000;
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 const SLASH = 0x2f;
-const access = "credential";
-
-function write(path: string): { paths: string[]; access: typeof access; isWrite: true } {
-  return { paths: [path], access, isWrite: true };
-}
+const waiting = (path: string) => ({ ...write(path), kind: "wait", keyOf: namedKey }) as const;
+const reading = (path: string) => ({ ...plain("credential", path), keyOf: namedKey });
 
 export function lockMethods(parts: ServiceParts): Method[] {
   const { member } = parts;
   return [
-    unary(Lock.method.lock, { ...write("lock/lock"), isWait: true }, async (request, call) => {
+    unary(Lock.method.lock, waiting("lock/lock"), async (request, call) => {
       const { key, revision } = await acquire(parts, { ...request, value: NOTHING }, call);
       return { header: member.header(revision), key };
     }),
-    unary(Lock.method.unlock, write("lock/unlock"), async ({ key }, call) => {
-      const { caller, options } = call;
-      if (key.length === 0) throw etcdError("key is not provided");
-      if (!mayDelete(caller, key)) return { header: member.header(await release(key, call)) };
-      const { result } = await caller.keyValues.write({ kind: "delete", key }, options);
-      return { header: member.header(result.revision) };
-    }),
+    unary(
+      Lock.method.unlock,
+      { ...write("lock/unlock"), keyOf: namedKey },
+      async ({ key }, call) => {
+        const { caller, options } = call;
+        if (key.length === 0) throw etcdError("key is not provided");
+        if (!mayDelete(caller, key)) return { header: member.header(await release(key, call)) };
+        const { result } = await caller.keyValues.write({ kind: "delete", key }, options);
+        return { header: member.header(result.revision) };
+      },
+    ),
   ];
 }
 
@@ -58,7 +61,7 @@ export function electionMethods(parts: ServiceParts): Method[] {
   const { member } = parts;
   const { campaign, leader, observe, proclaim, resign } = Election.method;
   return [
-    unary(campaign, { ...write("election/campaign"), isWait: true }, async (request, call) => {
+    unary(campaign, waiting("election/campaign"), async (request, call) => {
       const { name, value } = request;
       const { attempt, key, lease, revision, token } = await acquire(parts, request, call);
       // A lease that had a claim already has kept its value.
@@ -72,12 +75,12 @@ export function electionMethods(parts: ServiceParts): Method[] {
       const { name, rev } = leaderOf(request);
       return { header: member.header(await announce(name, numberOf(rev), request.value, call)) };
     }),
-    unary(leader, { paths: ["election/leader"], access }, async ({ name }, { caller, options }) => {
+    unary(leader, reading("election/leader"), async ({ name }, { caller, options }) => {
       const { holder, revision } = await caller.keyValues.getLock(name, options);
       if (holder === undefined) throw new Status("failedPrecondition", "election: no leader");
       return { header: member.header(revision), kv: keyValueOf(holder) };
     }),
-    answerStream(observe, { paths: ["election/observe"], access }, ({ name }, call) =>
+    answerStream(observe, { ...reading("election/observe"), kind: "stream" }, ({ name }, call) =>
       leaders(parts, name, call),
     ),
     unary(resign, write("election/resign"), async (request, call) => {
@@ -108,7 +111,7 @@ async function acquire(
     caller: call.caller,
     command: { kind: "acquire-lock", lock, lease, value, mayWait: true },
     timeoutMs: call.options.timeoutMs,
-    gone: closedSignal(call.exchange),
+    gone: call.context.signal,
     queued: () => {},
   });
   return { ...claim, key: claimKey(lock, lease), lease };
@@ -171,7 +174,7 @@ async function* leaders(
   name: Uint8Array,
   call: CallContext,
 ): AsyncGenerator<{ header: Header; kv: KeyValueInit }> {
-  const closed = closedSignal(call.exchange);
+  const closed = call.context.signal;
   while (!closed.aborted) {
     let { holder, revision } = await call.caller.keyValues.getLock(name, call.options);
     if (holder === undefined) await nextChange(claimRange(name), revision, call, closed);

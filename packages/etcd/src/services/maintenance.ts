@@ -1,12 +1,13 @@
 /** The service Maintenance: status, alarms, hashes, backups, and handing over leadership. */
+
 import { createHash } from "node:crypto";
 import { freemem } from "node:os";
-import { CaucusError } from "@caucus/base";
 import type { StateReader } from "@caucus/kv";
-import { toHave } from "@caucus/node";
 import { HASH_HISTORY, Readers } from "@caucus/node/internal";
+import type { Access } from "@caucus/server";
+import { openBackup } from "@caucus/server/internal";
 import { type Header, shortId } from "../calls/member-view.ts";
-import { answerStream, type CallContext, type Method, unary } from "../calls/method.ts";
+import { answerStream, type CallContext, type Method, plain, unary } from "../calls/method.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import {
   type AlarmRequest,
@@ -28,10 +29,10 @@ const SIZE_BYTES_MIN = 4_096;
 export function maintenanceMethods(parts: ServiceParts): Method[] {
   const { config, member, server } = parts;
   const { alarm, defragment, hash, hashKV, moveLeader, snapshot, status } = Maintenance.method;
-  const at = (name: string): string[] => [`maintenance/${name}`];
-  const access = "cluster:operate";
+  const at = (name: string, access: Access = "cluster:operate") =>
+    plain(access, `maintenance/${name}`);
   return [
-    unary(status, { paths: at("status"), access: "credential" }, async () => {
+    unary(status, at("status", "credential"), async () => {
       const { metrics } = server.config;
       const dbSize = BigInt(Math.max((await metrics?.diskBytes()) ?? 0, SIZE_BYTES_MIN));
       // A member without a disk keeps its keys in memory.
@@ -57,25 +58,19 @@ export function maintenanceMethods(parts: ServiceParts): Method[] {
         errors: leader === undefined ? [etcdError("no leader").message, ...errors] : errors,
       };
     }),
-    unary(alarm, { paths: at("alarm"), access: "credential" }, async (request) => ({
+    unary(alarm, at("alarm", "credential"), async (request) => ({
       header: member.header(),
       alarms: answerAlarm(parts, request),
     })),
-    unary(defragment, { paths: at("defragment"), access }, async () => ({
+    unary(defragment, at("defragment"), async () => ({
       header: member.header(),
     })),
-    unary(hash, { paths: at("hash"), access }, (_request, call) =>
-      hashHistory(parts, undefined, call),
-    ),
-    unary(hashKV, { paths: at("hashkv"), access }, ({ revision }, call) =>
+    unary(hash, at("hash"), (_request, call) => hashHistory(parts, undefined, call)),
+    unary(hashKV, at("hashkv"), ({ revision }, call) =>
       hashHistory(parts, positive(revision), call),
     ),
-    answerStream(
-      snapshot,
-      { paths: at("snapshot"), access: "backup", isFinite: true },
-      (_request, call) => blobs(parts, call),
-    ),
-    unary(moveLeader, { paths: at("transfer-leadership"), access }, async ({ targetID }) => {
+    answerStream(snapshot, at("snapshot", "backup"), (_request, call) => blobs(parts, call)),
+    unary(moveLeader, at("transfer-leadership"), async ({ targetID }) => {
       const { peers, role } = member.status();
       if (role !== "leader") throw etcdError("not leader");
       const target = peers.find((peer) => shortId(peer.member.key) === targetID);
@@ -106,7 +101,7 @@ function answerAlarm(
 async function hashHistory(
   { member, server }: ServiceParts,
   revision: number | undefined,
-  { caller, exchange }: CallContext,
+  { caller, context }: CallContext,
 ): Promise<{ header: Header; hash: number; compactRevision: bigint; hashRevision: bigint }> {
   const now = await caller.keyValues.history({
     consistency: "local",
@@ -125,15 +120,12 @@ async function hashHistory(
       ),
     scan: (range) => view.read(span.oldest, (state) => state.scan(range)),
   };
-  const check = (): void => {
-    if (!exchange.isOpen) throw new CaucusError("aborted", "the client has gone");
-  };
   try {
     const readers = view.readers ?? new Readers(server.config.slices);
     const hash = await readers.run(HASH_HISTORY, span, {
       state: reader,
       revision: span.latest,
-      check,
+      check: () => context.check(),
     });
     const compactRevision = span.oldest > 1 ? BigInt(span.oldest) : -1n;
     const header = member.header(now.revision);
@@ -146,14 +138,9 @@ async function hashHistory(
 /** A backup of Caucus, in the wrapping that `etcdctl snapshot save` insists on. */
 async function* blobs(
   { config, server }: ServiceParts,
-  { caller, exchange, options }: CallContext,
+  { context, options }: CallContext,
 ): AsyncGenerator<{ blob: Uint8Array; version?: string }> {
-  const { backups } = server.config;
-  if (backups === undefined) throw new CaucusError("unavailable", "this node makes no backups");
-  const backup = await backups.open({ timeoutMs: options.timeoutMs });
-  exchange.onClose(() => backup.close());
-  const hold = caller.hold([toHave("backup")], ({ message }) => backup.close(message));
-  exchange.onClose(() => hold.release());
+  const backup = await openBackup(context, server.config, { timeoutMs: options.timeoutMs });
   const hash = createHash("sha256");
   const version = clusterVersion(config);
   let size = 0;
@@ -168,5 +155,5 @@ async function* blobs(
   yield { blob: hash.update(padding).digest(), version };
   // The backup is good even if the cluster can't take note of it.
   const downloadedAtMs = backup.manifest.createdAtMs;
-  await backups.changeStatus(() => ({ downloadedAtMs })).catch(() => {});
+  await server.config.backups?.changeStatus(() => ({ downloadedAtMs })).catch(() => {});
 }

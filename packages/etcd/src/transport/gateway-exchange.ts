@@ -5,11 +5,10 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { create, type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { timeoutIn } from "@caucus/grpc/internal";
 import type { TimeSlices } from "@caucus/node";
-import type { LongAnswer, Ticket } from "@caucus/server/internal";
+import type { LongResponse, RequestContext } from "@caucus/server/internal";
 import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
 import type { Method } from "../calls/method.ts";
 import { etcdError, type Status } from "../calls/status.ts";
-import { CloseListeners, writeInPieces } from "./answer-writer.ts";
 import { JsonWriter, jsonPieces, parse, wholeFields } from "./gateway-json.ts";
 import { GatewayMessages } from "./gateway-messages.ts";
 import { bearerIn, REQUEST_SLACK_BYTES } from "./grpc-exchange.ts";
@@ -37,10 +36,10 @@ export class GatewayExchange implements Exchange {
   readonly #reader: RequestReader;
   readonly #requestBytesMax: number;
   readonly #isStream: boolean;
-  readonly #closed = new CloseListeners();
   readonly #slices: TimeSlices;
   /** Writes that wait because the first of them is still being turned into JSON. True: it is done. */
   readonly #backlog: (() => boolean)[] = [];
+  #context: RequestContext | undefined;
   #isOpen = true;
   #hasRead = false;
   #isWithinAnswer = false;
@@ -67,7 +66,7 @@ export class GatewayExchange implements Exchange {
     response.on("close", () => {
       this.#isOpen = false;
       this.#reader.close();
-      this.#closed.call();
+      this.#context?.close();
     });
   }
 
@@ -79,8 +78,8 @@ export class GatewayExchange implements Exchange {
     return this.#response.writableNeedDrain || this.#backlog.length > 0;
   }
 
-  admitted(ticket: Ticket): void {
-    this.#reader.admitted(ticket);
+  attach(context: RequestContext): void {
+    this.#context = this.#reader.context = context;
   }
 
   async read<Schema extends DescMessage>(
@@ -123,32 +122,42 @@ export class GatewayExchange implements Exchange {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     this.#reader.close();
-    if (sizeOf(message) <= WHOLE_BYTES_MAX) {
+    if (sizeOf(message) <= WHOLE_BYTES_MAX)
       this.#sendWhole(200, Buffer.concat([...jsonPieces(schema, message)]));
-      return;
-    }
-    this.#response.writeHead(200, JSON_TYPE);
-    // Base64 has four bytes for three.
-    const left = taken && ((bytes: number): void => taken(Math.floor(0.75 * bytes)));
-    writeInPieces(this.#response, jsonPieces(schema, message), left, () => this.#response.end());
+    else
+      void this.#write(
+        schema,
+        message.flatMap((piece) => [...wholeFields(piece)]),
+        taken,
+      ).then(() => this.#response.end());
   }
 
-  async answerInParts(schema: DescMessage, answer: LongAnswer): Promise<void> {
-    if (!this.#isOpen) return;
+  async answerInParts(schema: DescMessage, answer: LongResponse): Promise<void> {
+    if (this.#isOpen) await this.#write(schema, answer.parts(wholeFields));
+  }
+
+  /** Writes the parts of one message no faster than the client reads them, each in a tick of its own. */
+  async #write(
+    schema: DescMessage,
+    parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    taken?: (bytes: number) => void,
+  ): Promise<void> {
     const [response, json] = [this.#response, new JsonWriter(schema)];
-    let taken = (): void => {};
-    this.onClose(() => taken());
+    let goOn = (): void => {};
+    this.#context?.onClose(() => goOn());
     this.#isWithinAnswer = true;
     response.writeHead(200, JSON_TYPE);
-    for await (const fields of answer.parts(wholeFields)) {
+    for await (const fields of parts) {
+      if (response.destroyed) return;
       await new Promise<void>((resolve) => {
-        taken = resolve;
+        goOn = resolve;
         response.write(Buffer.from(json.add(fields)), () => resolve());
       });
+      taken?.(fields.length);
       await nextTurn();
     }
     this.#isWithinAnswer = false;
-    if (this.#isOpen) response.write(Buffer.from(json.end()));
+    if (!response.destroyed) response.write(Buffer.from(json.end()));
   }
 
   end(status?: Status): void {
@@ -165,15 +174,11 @@ export class GatewayExchange implements Exchange {
   cut(status: Status): void {
     this.end(status);
     const linger = setTimeout(() => this.#response.destroy(), CUT_LINGER_MS).unref();
-    this.onClose(() => clearTimeout(linger));
+    this.#context?.onClose(() => clearTimeout(linger));
   }
 
   turnAway(status: Status): void {
     this.end(status);
-  }
-
-  onClose(closed: () => void): void {
-    this.#closed.add(closed);
   }
 
   /** Calls `step` until it returns true: after all that came before it and, unless it is short, in turns. */

@@ -9,10 +9,9 @@ import {
   timeoutIn,
   trailersOf,
 } from "@caucus/grpc/internal";
-import type { LongAnswer, Ticket } from "@caucus/server/internal";
+import type { LongResponse, RequestContext } from "@caucus/server/internal";
 import type { Encoded, Exchange } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
-import { CloseListeners } from "./answer-writer.ts";
 import { checkFields } from "./field-count.ts";
 import { GrpcMessages, inflate, inflatedSize, type StreamEvents } from "./grpc-messages.ts";
 import { type RequestLimits, RequestReader } from "./request-reader.ts";
@@ -31,6 +30,7 @@ const KNOWN_FIELDS = { readUnknownFields: false };
 export interface GrpcClient {
   readonly socket: Socket;
   readonly limits: RequestLimits;
+  callEnded(): void;
   /** Asks the client to leave. Returns false if it seems to have come back for lack of a choice. */
   dismiss(): boolean;
 }
@@ -47,7 +47,7 @@ export class GrpcExchange implements Exchange, StreamEvents {
   readonly #client: GrpcClient;
   readonly #messages: GrpcMessages;
   readonly #reader: RequestReader;
-  readonly #closed = new CloseListeners();
+  #context: RequestContext | undefined;
 
   constructor(stream: CallStream, headers: Headers, client: GrpcClient) {
     const { limits, socket } = client;
@@ -72,8 +72,8 @@ export class GrpcExchange implements Exchange, StreamEvents {
     return this.#stream.unsentBytes > BUSY_BYTES;
   }
 
-  admitted(ticket: Ticket): void {
-    this.#reader.admitted(ticket);
+  attach(context: RequestContext): void {
+    this.#context = this.#reader.context = context;
   }
 
   async read<Schema extends DescMessage>(
@@ -110,7 +110,7 @@ export class GrpcExchange implements Exchange, StreamEvents {
     this.#reader.close();
   }
 
-  async answerInParts(_schema: DescMessage, answer: LongAnswer, bytes: number): Promise<void> {
+  async answerInParts(_schema: DescMessage, answer: LongResponse, bytes: number): Promise<void> {
     const stream = this.#stream;
     let left = bytes;
     stream.announce(bytes);
@@ -130,7 +130,7 @@ export class GrpcExchange implements Exchange, StreamEvents {
     this.#reader.close();
     if (stream.unsentBytes === 0) return;
     const linger = setTimeout(() => stream.reset(), LINGER_MS).unref();
-    this.onClose(() => clearTimeout(linger));
+    this.#context?.onClose(() => clearTimeout(linger));
   }
 
   cut(status: Status): void {
@@ -145,17 +145,14 @@ export class GrpcExchange implements Exchange, StreamEvents {
     else this.end(status);
   }
 
-  onClose(closed: () => void): void {
-    this.#closed.add(closed);
-  }
-
   arrived(): void {
     this.#reader.wake();
   }
 
   closed(): void {
     this.#reader.close();
-    this.#closed.call();
+    this.#client.callEnded();
+    this.#context?.close();
   }
 }
 

@@ -88,6 +88,7 @@ export class GrpcSessions {
     const client: GrpcClient = {
       socket,
       limits: this.#limits,
+      callEnded: () => this.#clients.end(socket),
       dismiss() {
         connection.drain();
         return performance.now() - servedMs > NO_CHOICE_MS;
@@ -117,6 +118,7 @@ export class GrpcSessions {
 
   /** A call waits until the rest of this read is processed, which nearly always has its request. */
   #receive(stream: CallStream, headers: Headers, client: GrpcClient): void {
+    this.#clients.begin(client.socket);
     const exchange = new GrpcExchange(stream, headers, client);
     if (this.#arrived.push({ exchange, path: headers.get(":path") ?? "" }) > 1) return;
     queueMicrotask(() => {
@@ -126,8 +128,6 @@ export class GrpcSessions {
 
   #dispatch({ exchange, path }: Arrival): void {
     if (!exchange.isOpen) return;
-    this.#clients.begin(exchange.socket);
-    exchange.onClose(() => this.#clients.end(exchange.socket));
     const method = this.#byPath.get(path);
     if (method !== undefined) this.#parts.dispatcher.dispatch(method, exchange);
     else exchange.end(unserved(path) ?? this.#unknown(path));

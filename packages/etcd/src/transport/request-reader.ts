@@ -1,6 +1,5 @@
 import type { TimeSlices } from "@caucus/node";
-import type { Server } from "@caucus/server";
-import { Reservation, type Ticket } from "@caucus/server/internal";
+import type { RequestContext, Reservation } from "@caucus/server/internal";
 import { SMALL_BYTES } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import type { ServiceParts } from "../services/service-parts.ts";
@@ -14,7 +13,6 @@ const AT_ONCE_BYTES_MAX: number = 128 * 1_024;
 
 /** What the calls of one transport share. */
 export interface RequestLimits {
-  readonly budgets: Server["budgets"];
   readonly slices: TimeSlices;
   readonly requestBytesMax: number;
   readonly patienceMs: number;
@@ -27,7 +25,6 @@ export function requestLimits({ config, server }: ServiceParts): RequestLimits {
   const { patienceMs, requestBytesMax } = config;
   const { slices } = server.config;
   return {
-    budgets: server.budgets,
     slices,
     requestBytesMax,
     patienceMs,
@@ -60,11 +57,11 @@ export interface MessageSource {
 
 /** Reads the messages of one call, only as they are asked for, and within the budget for requests. */
 export class RequestReader {
+  /** Set before the first read. */
+  context: RequestContext | undefined;
   readonly #source: MessageSource;
-  #ticket: Ticket | undefined;
   #reserved: Reservation | undefined;
   readonly #limits: RequestLimits;
-  #isOfStranger = false;
   #isClosed = false;
   #isExpecting = false;
   #isLate = false;
@@ -77,15 +74,13 @@ export class RequestReader {
     this.#limits = limits;
   }
 
-  admitted(ticket: Ticket): void {
-    this.#ticket = ticket;
-    this.#isOfStranger = ticket.standing === "stranger";
+  get #isOfStranger(): boolean {
+    return this.context?.standing === "stranger";
   }
 
   /** Only a call with a large message needs one. */
   get #room(): Reservation {
-    const { connection, standing } = this.#ticket as Ticket;
-    this.#reserved ??= new Reservation(this.#limits.budgets.of[standing].requests, connection);
+    this.#reserved ??= (this.context as RequestContext).body;
     if (this.#isClosed) this.#reserved.close();
     return this.#reserved;
   }
@@ -132,12 +127,12 @@ export class RequestReader {
     this.#stopTimer();
     const { slices } = this.#limits;
     if (bytes > AT_ONCE_BYTES_MAX)
-      await slices.callFor(this.#ticket, "long", () => slices.owe(bytes));
+      await slices.callFor(this.context, "long", () => slices.owe(bytes));
   }
 
   /** Frees what was reserved beyond the size that the message has turned out to have. */
   settle(bytes: number): void {
-    if (this.#ticket !== undefined) this.#ticket.receivedBytes += bytes;
+    if (this.context !== undefined) this.context.receivedBytes += bytes;
     if (bytes > SMALL_BYTES && !this.#isOfStranger) this.#room.resize(bytes);
     else this.#reserved?.giveBack();
   }

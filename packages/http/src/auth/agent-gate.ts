@@ -13,7 +13,7 @@ const WITHOUT_KEYS: Caller = uncheckedCaller(REFUSED_WITHOUT_RAFT);
 export function agentGate({ rights }: Agent, { config, refusals }: Server): Gate {
   return {
     admit(request) {
-      const { isOfRegistry, isOpenToAcl, isPassedOn } = request.routeOptions.config;
+      const { isOpenToAcl, isPassedOn } = request.routeOptions.config;
       // The member judges a forwarded request. It gets here only to be told that there is no member.
       if (isPassedOn === true) return WITHOUT_KEYS;
       const call = callOf(request);
@@ -24,7 +24,7 @@ export function agentGate({ rights }: Agent, { config, refusals }: Server): Gate
       };
       const refuse = (thrown: unknown): Promise<never> =>
         Promise.reject(noted(CaucusError.from(thrown)));
-      if (isOfRegistry === true)
+      if (request.context.route.servedBy === "registry")
         return userOf(request, config)
           .rights()
           .then(() => WITHOUT_KEYS, refuse);

@@ -13,7 +13,7 @@ const results = new WeakMap<FastifyRequest, unknown>();
 /** Tells the auditor of the routes that need a right. Call this before they are registered. */
 export function auditRequests(app: FastifyInstance, auditor: Auditor, measure: Measure): void {
   app.addHook("onRoute", (route) => {
-    const { access = "public" } = route;
+    const { access } = route;
     const level = access === "public" ? undefined : auditor.levelOf(access);
     if (level !== undefined) followAnswer(route, measure);
     if (level !== "admin") return;
@@ -26,7 +26,7 @@ export function auditRequests(app: FastifyInstance, auditor: Auditor, measure: M
   });
 }
 
-/** The ticket ends in `onSend`, so that a client can't avoid its line by leaving, or by not reading. */
+/** The request is recorded in `onSend`, so that a client can't avoid its line by leaving, or by not reading. */
 function followAnswer(route: RouteOptions, measure: Measure): void {
   const answered: typeof route.preSerialization = (request, _reply, answer, done) => {
     if (!results.has(request)) results.set(request, answer);

@@ -10,16 +10,6 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import type { HealthPort } from "../connections/health-port.ts";
 import { callOf } from "./calls.ts";
 
-/** These serve no data, and their callers have no certificate: probes, `--ca-pin`, and invited members. */
-const OPEN_ROUTES: ReadonlySet<string | undefined> = new Set([
-  "/livez",
-  "/healthz",
-  "/readyz",
-  "/leader",
-  "/api/ca",
-  "/api/auth/invitations/redeem",
-]);
-
 const NEEDS_CERTIFICATE = "this node requires a client certificate";
 const OF_AGENT = `${NEEDS_CERTIFICATE}; an agent must be of 0.6.0 or later, and one that serves HTTPS needs --client-cert-auth itself`;
 
@@ -37,7 +27,9 @@ export function refuseUncertified(
   const identity = identityOf(socket);
   if (identity.kind !== "none" || (hasRaft(service) && admitAgent(security, request)))
     return undefined;
-  if (OPEN_ROUTES.has(request.routeOptions.url)) {
+  const { access, kind } = request.context.route;
+  // These serve no data, and their callers have no certificate.
+  if (access === "public" && (kind === "probe" || request.routeOptions.config.needsNoCertificate)) {
     // With a token, `/readyz` would tell more.
     delete request.headers.authorization;
     return undefined;

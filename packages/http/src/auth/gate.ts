@@ -1,10 +1,8 @@
-import { assert } from "@caucus/base";
-import { type Caller, type Right, toHave } from "@caucus/node";
+import type { Caller, Right } from "@caucus/node";
 import { rightsOf } from "@caucus/node/internal";
 import type { AclRights } from "@caucus/registry/internal";
 import type { Server } from "@caucus/server";
-import { hasBody } from "@caucus/server/internal/http";
-import type { FastifyInstance, FastifyRequest, preHandlerHookHandler } from "fastify";
+import type { FastifyRequest } from "fastify";
 import type { HealthPort } from "../connections/health-port.ts";
 import { callOf } from "./calls.ts";
 
@@ -24,7 +22,7 @@ export interface Gate {
 /** The gate of a member, and of any node without a secret. */
 export function serverGate(server: Server): Gate {
   return {
-    admit: (request) => server.anybody ?? server.authenticate(callOf(request)),
+    admit: (request) => server.authenticate(callOf(request)),
     reveals: (request, right) => server.hasRight(callOf(request), right),
     aclOf: ({ caller }) => caller.require([]).then(() => rightsOf(caller).permissions?.acl),
   };
@@ -37,27 +35,4 @@ export function exceptHealthPort(gate: Gate, health: Pick<HealthPort, "has">): G
     reveals: async (request, right) => health.has(request) || gate.reveals(request, right),
     aclOf: gate.aclOf,
   };
-}
-
-/**
- * H100: makes all routes that are registered later declare their access, for the gate. `publicPrefix` is
- * for those of a library, which can't declare anything.
- */
-export function guardRoutes(app: FastifyInstance, publicPrefix: string): void {
-  app.decorateRequest("caller");
-  app.decorateRequest("call");
-  app.addHook("onRoute", (route) => {
-    const access = `${route.url}/`.startsWith(`${publicPrefix}/`) ? "public" : route.access;
-    assert(access !== undefined, `${route.method} ${route.url} must declare its access`);
-    route.config = { ...route.config, access };
-    if (access === "public" || access === "credential") return;
-    const demands = [toHave(access)];
-    // A client can hold back its body until its right has ended.
-    const admitAgain: preHandlerHookHandler = (request, _reply, done) => {
-      if (hasBody(request) && request.caller !== undefined)
-        request.caller.require(demands).then(() => done(), done);
-      else done();
-    };
-    route.preHandler = [route.preHandler ?? [], admitAgain].flat();
-  });
 }

@@ -4,7 +4,6 @@ import type { Connections } from "@caucus/server/internal";
 import { listenOn } from "@caucus/server/internal";
 import { problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { isProbe } from "../hooks/urgent-requests.ts";
 import type { HttpAddress } from "../options.ts";
 
 const NOT_SERVED = "this port serves only health checks and metrics";
@@ -35,7 +34,7 @@ export class HealthPort {
 
   /** Answers a request on this port that is no health check. */
   refuseOthers(request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined {
-    if (!this.has(request) || isProbe(request)) return undefined;
+    if (!this.has(request) || request.context.route.kind === "probe") return undefined;
     // Node.js leaves a connection open after a WebSocket handshake, even a refused one.
     reply.raw.once("finish", () => request.raw.socket.destroySoon());
     return sendProblem(reply.header("connection", "close"), problemOf("not_found", NOT_SERVED));

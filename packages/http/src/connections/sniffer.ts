@@ -2,7 +2,7 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { drainHttp1, Listener, type ListenerParts } from "@caucus/server/internal";
 import { refuseConnection, refusePlaintext } from "../errors/client-error.ts";
-import { urgencyOf } from "../hooks/urgent-requests.ts";
+import type { RouteTable } from "../hooks/route-table.ts";
 import type { GrpcConnections } from "../options.ts";
 
 /**
@@ -14,6 +14,7 @@ export function installSniffer(
   server: Server,
   parts: ListenerParts,
   grpc: GrpcConnections | undefined,
+  routes: Pick<RouteTable, "urgencyOf">,
 ): (socket: Socket) => void {
   drainHttp1(server);
   const listeners = server.listeners("connection");
@@ -30,7 +31,7 @@ export function installSniffer(
       else refuseConnection(socket, firstBytes, reason);
     },
     http2: grpc && ((socket) => grpc.injectConnection(socket)),
-    urgencyOf,
+    urgencyOf: (bytes) => routes.urgencyOf(bytes),
   });
   server.removeAllListeners("connection").on("connection", (socket) => listener.accept(socket));
   return serve;

@@ -46,6 +46,8 @@ function register(app: TypedApp, { config }: RouteContext, prefix: string): void
       prefix + path,
       {
         access: "gossip:write",
+        kind: "plain",
+        servedBy: "node",
         schema: { ...setKeySchema, hide: path.endsWith("/") },
         exposeHeadRoute: false,
         onRequest: refuseUnprovenPages,
@@ -62,6 +64,8 @@ function register(app: TypedApp, { config }: RouteContext, prefix: string): void
       prefix + path,
       {
         access: "gossip:write",
+        kind: "plain",
+        servedBy: "node",
         schema: { ...deleteKeySchema, hide: path.endsWith("/") },
         exposeHeadRoute: false,
         onRequest: refuseUnprovenPages,

@@ -14,7 +14,7 @@ import {
 } from "@caucus/api/dialects/raft-cluster-admin";
 import { CaucusError } from "@caucus/base";
 import type { ClusterAdministration } from "@caucus/node";
-import { ABOUT_NODE, checkAddress, checkLabel, raftStatus } from "@caucus/server/internal/http";
+import { checkAddress, checkLabel, ofNode, plain, raftStatus } from "@caucus/server/internal/http";
 import type { RouteContext } from "../route-context.ts";
 import { voterLabels } from "../routes/cluster/admin.ts";
 import { sendHealth } from "../routes/operations/health.ts";
@@ -32,25 +32,19 @@ export function registerRaftClusterAdmin(
   if (prefix === "") return;
   app.get(
     `${prefix}/health`,
-    { access: "cluster:view", schema: clusterHealthSchema, config: ABOUT_NODE },
+    ofNode("cluster:view", clusterHealthSchema),
     async (_request, reply) => sendHealth(node, reply),
   );
-  app.get(
-    `${prefix}/metrics`,
-    { access: "metrics", schema: clusterMetricsSchema, config: ABOUT_NODE },
-    async () => raftClusterMetrics(raftStatus(node)),
+  app.get(`${prefix}/metrics`, ofNode("metrics", clusterMetricsSchema), async () =>
+    raftClusterMetrics(raftStatus(node)),
   );
-  app.get(
-    `${prefix}/members`,
-    { access: "cluster:view", schema: clusterMembersSchema },
-    async () => {
-      const members = raftStatus(node).configuration.members.map(({ label, rpcAddress }) => [
-        String(label),
-        { node_id: label, endpoint: rpcAddress },
-      ]);
-      return { success: true, members: Object.fromEntries(members) };
-    },
-  );
+  app.get(`${prefix}/members`, plain("cluster:view", clusterMembersSchema), async () => {
+    const members = raftStatus(node).configuration.members.map(({ label, rpcAddress }) => [
+      String(label),
+      { node_id: label, endpoint: rpcAddress },
+    ]);
+    return { success: true, members: Object.fromEntries(members) };
+  });
 }
 
 function registerMembership(
@@ -58,25 +52,17 @@ function registerMembership(
   administration: ClusterAdministration,
   prefix: string,
 ): void {
-  app.post(
-    `${prefix}/join`,
-    { access: "cluster:operate", schema: joinSchema },
-    async ({ body }) => {
-      const label = checkLabel(body.node_id, "node_id");
-      const address = checkAddress(body.endpoint, "endpoint");
-      await addVoter(administration, label, address, body.force ?? false);
-      return { success: true, message: `Node ${label} joined the cluster successfully` };
-    },
-  );
-  app.post(
-    `${prefix}/leave`,
-    { access: "cluster:operate", schema: leaveSchema },
-    async ({ body }) => {
-      const label = checkLabel(body.node_id, "node_id");
-      await administration.removeMember({ label, force: body.force ?? false });
-      return { success: true, message: `Node ${label} left the cluster successfully` };
-    },
-  );
+  app.post(`${prefix}/join`, plain("cluster:operate", joinSchema), async ({ body }) => {
+    const label = checkLabel(body.node_id, "node_id");
+    const address = checkAddress(body.endpoint, "endpoint");
+    await addVoter(administration, label, address, body.force ?? false);
+    return { success: true, message: `Node ${label} joined the cluster successfully` };
+  });
+  app.post(`${prefix}/leave`, plain("cluster:operate", leaveSchema), async ({ body }) => {
+    const label = checkLabel(body.node_id, "node_id");
+    await administration.removeMember({ label, force: body.force ?? false });
+    return { success: true, message: `Node ${label} left the cluster successfully` };
+  });
 }
 
 /**
@@ -106,7 +92,7 @@ function registerSnapshots(
 ): void {
   app.post(
     `${prefix}/trigger_snapshot`,
-    { access: "cluster:operate", schema: triggerSnapshotSchema, config: ABOUT_NODE },
+    ofNode("cluster:operate", triggerSnapshotSchema),
     async () => {
       await administration.purgeLog();
       const { snapshot } = raftStatus(node);
@@ -119,27 +105,19 @@ function registerSnapshots(
       return { success: true, term: snapshot.term, index: snapshot.index };
     },
   );
-  app.post(
-    `${prefix}/purge_log`,
-    { access: "cluster:operate", schema: purgeLogSchema, config: ABOUT_NODE },
-    async ({ body }) => {
-      const limits = [body?.upto, body?.upto_index].filter((limit) => limit !== undefined);
-      const index = await administration.purgeLog(
-        limits.length === 0 ? undefined : Math.min(...limits),
-      );
-      return { success: true, message: `Log purged up to index ${index}`, index };
-    },
-  );
-  app.get(
-    `${prefix}/snapshot_status`,
-    { access: "cluster:view", schema: snapshotStatusSchema, config: ABOUT_NODE },
-    async () => {
-      const { snapshot } = raftStatus(node);
-      return {
-        snapshot_exists: snapshot !== undefined,
-        term: snapshot?.term ?? null,
-        index: snapshot?.index ?? null,
-      };
-    },
-  );
+  app.post(`${prefix}/purge_log`, ofNode("cluster:operate", purgeLogSchema), async ({ body }) => {
+    const limits = [body?.upto, body?.upto_index].filter((limit) => limit !== undefined);
+    const index = await administration.purgeLog(
+      limits.length === 0 ? undefined : Math.min(...limits),
+    );
+    return { success: true, message: `Log purged up to index ${index}`, index };
+  });
+  app.get(`${prefix}/snapshot_status`, ofNode("cluster:view", snapshotStatusSchema), async () => {
+    const { snapshot } = raftStatus(node);
+    return {
+      snapshot_exists: snapshot !== undefined,
+      term: snapshot?.term ?? null,
+      index: snapshot?.index ?? null,
+    };
+  });
 }

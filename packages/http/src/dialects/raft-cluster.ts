@@ -19,13 +19,13 @@ import { PagedList } from "@caucus/server/internal";
 import {
   invalid,
   keyBytes,
+  ON_KEY,
   oldKeyBytes,
   rangeOf,
   refuseBadEncoding,
   valueBytes,
 } from "@caucus/server/internal/http";
 import type { Dialect, RouteContext } from "../route-context.ts";
-import { listLimit } from "../routes/keys/json-keys.ts";
 import { type TextOrBase64, textOrBase64 } from "../routes/keys/record-json.ts";
 import { writeOptions } from "../schemas/request-options.ts";
 import type { TypedApp } from "../schemas/schema-types.ts";
@@ -58,7 +58,7 @@ function register(app: TypedApp, everywhere: RouteContext, prefix: string): void
 function registerReads(app: TypedApp, prefix: string): void {
   app.get(
     `${prefix}/get`,
-    { access: "credential", schema: getSchema, preValidation: refuseBadEncoding },
+    { ...ON_KEY, schema: getSchema, preValidation: refuseBadEncoding },
     async ({ caller, query: { key } }) => {
       const { record } = await caller.keyValues.get(oldKeyBytes(key), LOCAL);
       return { key, ...(record === undefined ? { value: null } : valueBody(record.value)) };
@@ -66,10 +66,10 @@ function registerReads(app: TypedApp, prefix: string): void {
   );
   app.get(
     `${prefix}/prefix`,
-    { access: "credential", schema: prefixSchema, preValidation: refuseBadEncoding },
+    { ...ON_KEY, schema: prefixSchema, preValidation: refuseBadEncoding },
     async ({ caller, query }) => {
       const { after, limit } = query;
-      const limitMax = limit === undefined ? LIST_LIMIT_MAX : listLimit(limit);
+      const limitMax = Number(limit ?? LIST_LIMIT_MAX);
       const list = new PagedList<readonly KeyEntry[]>({
         keyValues: caller.keyValues,
         range: rangeOf(query.prefix, after),
@@ -99,7 +99,7 @@ function tooMany(found: number): Error {
 function registerWrites(app: TypedApp, { config }: RouteContext, prefix: string): void {
   app.post(
     `${prefix}/set`,
-    { access: "credential", schema: setSchema, bodyLimit: config.bodyLimitBytes },
+    { ...ON_KEY, schema: setSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const { key, value } = request.body;
       const command = { kind: "put", key: keyBytes(key), value: valueBytes(value) } as const;
@@ -107,7 +107,7 @@ function registerWrites(app: TypedApp, { config }: RouteContext, prefix: string)
       return { success: true, message: `Key '${key}' set successfully` };
     },
   );
-  app.post(`${prefix}/delete`, { access: "credential", schema: removeSchema }, async (request) => {
+  app.post(`${prefix}/delete`, { ...ON_KEY, schema: removeSchema }, async (request) => {
     const { key } = request.body;
     const command = { kind: "delete", key: oldKeyBytes(key) } as const;
     await request.caller.keyValues.write(command, writeOptions(request, config));
@@ -115,7 +115,7 @@ function registerWrites(app: TypedApp, { config }: RouteContext, prefix: string)
   });
   app.post(
     `${prefix}/getset`,
-    { access: "credential", schema: getSetSchema, bodyLimit: config.bodyLimitBytes },
+    { ...ON_KEY, schema: getSetSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const { key, value } = request.body;
       const command = {
@@ -143,7 +143,7 @@ function registerWrites(app: TypedApp, { config }: RouteContext, prefix: string)
 function registerAtomicWrites(app: TypedApp, { config }: RouteContext, prefix: string): void {
   app.post(
     `${prefix}/batch_write`,
-    { access: "credential", schema: batchWriteSchema, bodyLimit: config.bodyLimitBytes },
+    { ...ON_KEY, schema: batchWriteSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const operations = toOperations(request.body.operations, "operations");
       if (operations.length === 0) return { success: true, message: "No operations to perform" };
@@ -155,7 +155,7 @@ function registerAtomicWrites(app: TypedApp, { config }: RouteContext, prefix: s
   );
   app.post(
     `${prefix}/txn`,
-    { access: "credential", schema: transactionSchema, bodyLimit: config.bodyLimitBytes },
+    { ...ON_KEY, schema: transactionSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const command = toTransaction(request.body);
       const { result } = await request.caller.keyValues.write(

@@ -18,10 +18,12 @@ import {
 import { CaucusError } from "@caucus/base";
 import type { MembershipResult } from "@caucus/node";
 import {
-  ABOUT_NODE,
   acceptAnyBodyAsJson,
   fastifyErrorCode,
+  ON_KEY,
+  ofNode,
   oldKeyBytes,
+  plain,
   problemOfThrown,
   raftStatus,
 } from "@caucus/server/internal/http";
@@ -62,19 +64,15 @@ function register(app: TypedApp, context: RouteContext, prefix: string): void {
   registerKeyRoutes(app, context, prefix);
   registerMemberRoutes(app, context, prefix);
   if (prefix !== "") {
-    app.get(
-      `${prefix}/metrics`,
-      { access: "metrics", schema: metricsSchema, config: ABOUT_NODE },
-      async () => ({
-        Ok: raftKeyValueMetrics(raftStatus(context.node)),
-      }),
-    );
+    app.get(`${prefix}/metrics`, ofNode("metrics", metricsSchema), async () => ({
+      Ok: raftKeyValueMetrics(raftStatus(context.node)),
+    }));
   }
 }
 
 function registerKeyRoutes(app: TypedApp, { config }: RouteContext, prefix: string): void {
   const writing = {
-    access: "credential",
+    ...ON_KEY,
     schema: writeSchema,
     bodyLimit: config.bodyLimitBytes,
   } as const;
@@ -91,30 +89,27 @@ function registerKeyRoutes(app: TypedApp, { config }: RouteContext, prefix: stri
   });
 
   const read = async (
-    request: FastifyRequest<{ Querystring: { readonly timeout_ms?: string | undefined } }>,
+    request: FastifyRequest,
     consistency: Consistency,
   ): Promise<{ Ok: string }> => {
     const key = oldKeyBytes(request.body, "the body");
-    const options = {
-      ...readOptions(consistency, request.query.timeout_ms),
-      ticket: request.ticket,
-    };
+    const options = readOptions(request, consistency);
     const { record } = await request.caller.keyValues.get(key, options);
     return { Ok: record === undefined ? "" : requireText(record.value) };
   };
   app.post(
     `${prefix}/read`,
-    { access: "credential", config: { onlyReads: true }, schema: readSchema },
+    { ...ON_KEY, config: { onlyReads: true }, schema: readSchema },
     (request) => read(request, "local"),
   );
   app.post(
     `${prefix}/follower_read`,
-    { access: "credential", config: { onlyReads: true }, schema: linearizableReadSchema },
+    { ...ON_KEY, config: { onlyReads: true }, schema: linearizableReadSchema },
     (request) => read(request, "linearizable"),
   );
   app.post(
     `${prefix}/linearizable_read`,
-    { access: "credential", config: { onlyReads: true }, schema: linearizableReadSchema },
+    { ...ON_KEY, config: { onlyReads: true }, schema: linearizableReadSchema },
     (request) => read(request, "linearizable"),
   );
 }
@@ -142,31 +137,23 @@ function registerMemberRoutes(
 ): void {
   app.post(
     `${prefix}/init`,
-    {
-      access: "cluster:operate",
-      schema: initSchema,
-      config: { ...ABOUT_NODE, hasOptionalBody: true },
-    },
+    { ...ofNode("cluster:operate", initSchema), config: { hasOptionalBody: true } },
     async (request) => {
       checkInitBody(request.body, raftStatus(node).label);
       await administration.initialize();
       return { Ok: null };
     },
   );
-  app.post(
-    `${prefix}/add-learner`,
-    { access: "cluster:operate", schema: addLearnerSchema },
-    async (request) => {
-      const { index, term } = await administration.addLearner(parseAddLearner(request.body));
-      const membershipLogId = { term, index };
-      // `addLearner` has waited for the learner to catch up, so the learner has all entries up to
-      // this one.
-      return { Ok: { membership_log_id: membershipLogId, matched: membershipLogId } };
-    },
-  );
+  app.post(`${prefix}/add-learner`, plain("cluster:operate", addLearnerSchema), async (request) => {
+    const { index, term } = await administration.addLearner(parseAddLearner(request.body));
+    const membershipLogId = { term, index };
+    // `addLearner` has waited for the learner to catch up, so the learner has all entries up to
+    // this one.
+    return { Ok: { membership_log_id: membershipLogId, matched: membershipLogId } };
+  });
   app.post(
     `${prefix}/change-membership`,
-    { access: "cluster:operate", schema: changeMembershipSchema },
+    plain("cluster:operate", changeMembershipSchema),
     async ({ body, query }) => {
       // `raft-key-value` removes dropped voters from the cluster instead of keeping them as
       // learners.
@@ -178,6 +165,7 @@ function registerMemberRoutes(
     method: ["GET", "POST"],
     url: `${prefix}/list-nodes`,
     access: "cluster:view",
+    kind: "plain",
     schema: listNodesSchema,
     handler: async () => ({
       Ok: Object.fromEntries(

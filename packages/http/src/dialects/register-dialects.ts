@@ -1,6 +1,5 @@
 import { refuseAsConsul, registerConsul } from "@caucus/consul/internal";
 import type { FastifyInstance } from "fastify";
-import { forwardRoutes } from "../forwarding/forward-routes.ts";
 import type { HttpServerConfig } from "../options.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";
 import { dialectTag } from "../routes/openapi.ts";
@@ -37,7 +36,6 @@ export async function registerDialects(app: FastifyInstance, context: RouteConte
           const listing = dialect.summary === undefined ? { hide: true } : {};
           route.schema = { ...route.schema, ...listing, tags: [dialectTag(dialect)] };
         });
-        if (!dialect.isOfGossip) forwardRoutes(scope, context.forwarder);
         dialect.register(scope.withTypeProvider<SchemaTypes>(), context, prefix);
       });
     }

@@ -5,7 +5,13 @@
  */
 import { membersSchema, updateServiceSchema } from "@caucus/api/dialects/service-registry";
 import { checkServiceInfo, SERVICE_KINDS, serviceObject } from "@caucus/node";
-import { invalid, problemOfThrown, quote, refuseBadEncoding } from "@caucus/server/internal/http";
+import {
+  invalid,
+  ofNode,
+  problemOfThrown,
+  quote,
+  refuseBadEncoding,
+} from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { refuseUnprovenPages } from "../hooks/browser-guard.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";
@@ -28,6 +34,8 @@ function register(app: TypedApp, { config }: RouteContext, prefix: string): void
     `${prefix}/update_service`,
     {
       access: "registry:write",
+      kind: "plain",
+      servedBy: "node",
       schema: updateServiceSchema(SERVICE_KINDS),
       exposeHeadRoute: false,
       onRequest: refuseUnprovenPages,
@@ -47,7 +55,7 @@ function register(app: TypedApp, { config }: RouteContext, prefix: string): void
     route.schema = { ...route.schema, response };
   });
   registerGossipState(app, gossip, slices, prefix);
-  app.get(`${prefix}/members`, { access: "gossip:read", schema: membersSchema }, async () => ({
+  app.get(`${prefix}/members`, ofNode("gossip:read", membersSchema), async () => ({
     members: gossip.members().map(({ id, service }) => ({
       id: id.node_id,
       service: service === undefined ? null : serviceObject(service),

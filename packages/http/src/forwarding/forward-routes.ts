@@ -20,17 +20,13 @@ export function whyUnserved(request: FastifyRequest): Error | undefined {
 const unserved = new WeakMap<FastifyRequest, Error>();
 
 /**
- * Passes on the requests for all routes that are registered in `app` later, if `concerns` holds for
- * their URL. That happens before anything is parsed. The member checks the credential.
+ * Passes on the requests for the routes that members serve, and that are registered later. That happens
+ * before anything is parsed. The member checks the credential.
  */
-export function forwardRoutes(
-  app: FastifyInstance,
-  forwarder: Forwarder | undefined,
-  concerns: (url: string) => boolean = () => true,
-): void {
+export function forwardRoutes(app: FastifyInstance, forwarder: Forwarder | undefined): void {
   if (forwarder === undefined) return;
   app.addHook("onRoute", (route) => {
-    if (route.config?.isAboutNode === true || !concerns(route.url)) return;
+    if ((route.servedBy ?? "member") !== "member") return;
     route.config = { ...route.config, isPassedOn: true };
     route.onRequest = [route.onRequest ?? [], forwardHook(forwarder, route)].flat();
   });
@@ -52,6 +48,7 @@ function forwardHook(
           isRead:
             isRepeatable ||
             (relayed?.body ? ofRoute?.onlyReads?.(relayed.body) === true : isRead(request)),
+          isWaiting: request.context.isWaiting,
           hasBody: relayed === undefined && hasBody(request),
           isWebSocket: request.ws,
           vary: reply.getHeader("vary")?.toString(),

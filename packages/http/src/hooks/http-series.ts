@@ -1,13 +1,12 @@
 import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
 import type { CallEnd } from "@caucus/server/internal";
-import { type RouteReply, type RouteRequest, traceFields } from "@caucus/server/internal/http";
-import { firstKey } from "./first-key.ts";
+import { type HttpRoute, type RouteReply, traceFields } from "@caucus/server/internal/http";
 
 /** Unmatched paths share one label, so clients cannot inflate cardinality. */
 const NO_ROUTE = "none";
 
-/** Ends the ticket of a request. By default, an answer without a length counts as a stream. */
+/** Records a request. By default, an answer without a length counts as a stream. */
 export type Measure = (reply: RouteReply, audited?: CallEnd, isStream?: boolean) => void;
 
 export function declareHttpSeries(server: Server, eventClients: () => number): Measure {
@@ -27,18 +26,18 @@ export function declareHttpSeries(server: Server, eventClients: () => number): M
   });
   return (reply, audited, isStream = reply.getHeader("content-length") === undefined) => {
     const { request, statusCode } = reply;
-    if (statusCode === 421 && !request.ticket.isRecorded) misdirected++;
+    const { context } = request;
+    if (statusCode === 421 && context.recorded !== "all") misdirected++;
     const isOfClient = statusCode === 500 && reply.getHeader(CLIENT_FAULT_HEADER) !== undefined;
     const { url } = request.routeOptions;
-    request.ticket.key ??= firstKey(request, url);
-    server.admission.end(request.ticket, {
+    context.key ??= (context.route as HttpRoute).keyOf?.(request);
+    server.admission.end(context, {
       series: answers,
       route: url ?? NO_ROUTE,
       method: request.method,
       status: isOfClient ? 400 : statusCode,
-      call: request.call,
       audited,
-      isMeantToLast: (isStream && statusCode === 200 && !isJson(reply)) || isWait(request),
+      isDownload: isStream && statusCode === 200 && !isJson(reply),
       trace: traceFields(request),
     });
   };
@@ -47,8 +46,4 @@ export function declareHttpSeries(server: Server, eventClients: () => number): M
 /** A JSON document that is sent in chunks is only a large answer: its client waits for the end. */
 function isJson(reply: RouteReply): boolean {
   return String(reply.getHeader("content-type")).startsWith("application/json");
-}
-
-export function isWait({ query, ws }: RouteRequest): boolean {
-  return ws || "wait" in Object(query) || "index" in Object(query);
 }

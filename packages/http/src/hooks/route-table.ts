@@ -1,4 +1,12 @@
-import { type Problem, problemOf, sendProblem } from "@caucus/server/internal/http";
+import { RELAY_PATH } from "@caucus/agent/internal";
+import { assert } from "@caucus/base";
+import {
+  type HttpRoute,
+  type Problem,
+  problemOf,
+  type RouteRequest,
+  sendProblem,
+} from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 /** A dialect, as far as it refuses unknown paths in its own format. */
@@ -6,25 +14,64 @@ interface Dialect {
   refuse?(path: string, problem: Problem, reply: FastifyReply): FastifyReply | undefined;
 }
 
-/** The methods of all routes that are registered later. */
-export class RouteTable {
-  readonly #dialects: readonly Dialect[];
-  readonly #methods = new Map<string, Set<string>>();
+export interface DeclaredRoute extends HttpRoute {
+  readonly method: string;
+  readonly url: string;
+}
 
-  constructor(app: FastifyInstance, dialects: readonly Dialect[]) {
+/** Stands for a path that has no route, and for the routes of a library, which can't declare anything. */
+export const UNKNOWN_ROUTE: HttpRoute = { access: "public", kind: "plain", servedBy: "node" };
+
+/** Enough for the path of a heartbeat, whose names may be percent-encoded. */
+const REQUEST_LINE_BYTES = 2_048;
+
+/** For a route of the kind `wait`. A client that takes a stream of events waits for a lock. */
+export function asksToWait({ headers, query }: Pick<RouteRequest, "headers" | "query">): boolean {
+  const given = query as object;
+  const takesEvents = headers.accept?.includes("text/event-stream") === true;
+  return "wait" in given || "index" in given || "hash" in given || takesEvents;
+}
+
+/** H100: what each route declares. Make it before the routes are registered. */
+export class RouteTable {
+  readonly all: DeclaredRoute[] = [];
+  readonly #dialects: readonly Dialect[];
+
+  constructor(app: FastifyInstance, dialects: readonly Dialect[], libraryPrefix: string) {
     this.#dialects = dialects;
-    app.addHook("onRoute", ({ url, method }) => {
-      const known = this.#methods.get(url) ?? new Set<string>();
-      for (const name of Array.isArray(method) ? method : [method]) known.add(name);
-      this.#methods.set(url, known);
+    app.addHook("onRoute", (route) => {
+      const { method, url } = route;
+      if (`${url}/`.startsWith(`${libraryPrefix}/`)) Object.assign(route, UNKNOWN_ROUTE);
+      const { access, keyOf, kind, servedBy = "member" } = route;
+      assert(
+        access !== undefined && kind !== undefined,
+        `${method} ${url} must declare its access and its kind`,
+      );
+      const declared = { access, kind, servedBy, ...(keyOf && { keyOf }) };
+      route.config = { ...route.config, declared };
+      for (const name of [method].flat()) this.all.push({ ...declared, method: name, url });
     });
+  }
+
+  /** Judges a connection by its first bytes, while all slots for clients are busy. */
+  urgencyOf(bytes: Buffer): "probe" | "renewal" | undefined {
+    const [, verb, path = ""] =
+      /^(\w+) ([^ ?]+)[ ?]/.exec(bytes.toString("latin1", 0, REQUEST_LINE_BYTES)) ?? [];
+    // The relay of an agent carries the renewals of its clients' sessions.
+    if (verb === "GET" && path === RELAY_PATH) return "renewal";
+    for (const { kind, method, url } of this.all)
+      if ((kind === "probe" || kind === "renewal") && method === verb && matches(url, path))
+        return kind;
+    return undefined;
   }
 
   /** Answers unknown paths with 404 and wrong methods with 405 and `Allow`, before any body is read. */
   refuseUnknown(request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined {
     if (!request.is404) return undefined;
     const path = (request.raw.url ?? "").split("?", 1)[0] ?? "";
-    const allowed = methodsAt(this.#methods, path);
+    const allowed = [
+      ...new Set(this.all.filter(({ url }) => matches(url, path)).map(({ method }) => method)),
+    ].sort();
     const shown = path.slice(0, 100);
     if (allowed.length === 0) {
       const isOfEtcd = /^\/v3(beta|alpha)?\//.test(path);
@@ -46,16 +93,9 @@ export class RouteTable {
   }
 }
 
-function methodsAt(methods: ReadonlyMap<string, ReadonlySet<string>>, path: string): string[] {
-  const found = new Set<string>();
-  for (const [url, names] of methods) {
-    if (matches(url, path)) for (const name of names) found.add(name);
-  }
-  return [...found].sort();
-}
-
 function matches(url: string, path: string): boolean {
   if (url.endsWith("/*")) return path.startsWith(url.slice(0, -1));
+  if (!url.includes(":")) return url === path;
   const given = path.split("/");
   const parts = url.split("/");
   return (

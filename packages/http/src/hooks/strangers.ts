@@ -1,21 +1,18 @@
 /** H104: on a node with a secret, finds the requests without a credential, and counts them apart. */
-import { anonymousStanding, rightsOf, type Standing, standingOf } from "@caucus/node/internal";
-import type { Connections } from "@caucus/server/internal";
+import { anonymousStanding, type Standing } from "@caucus/node/internal";
+import type { Connections, RequestContext } from "@caucus/server/internal";
 import { bearerOf, hasCertificate, userOf } from "@caucus/server/internal/http";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../options.ts";
 
 /** For a request that has passed the gate. */
-export function standingOfRequest(
+export function standingOnAgent(
   request: FastifyRequest,
   config: HttpServerConfig,
-  isMember: boolean,
 ): Standing | Promise<Standing> {
-  if (config.security === undefined) return "user";
-  if (isMember) return standingOf(rightsOf(request.caller));
   if (!isAnonymous(request, config)) return "user";
   // The member knows the rules on keys, and ends the oldest requests of strangers itself.
-  if (request.routeOptions.config.isOfRegistry !== true || config.registry === undefined)
+  if (request.context.route.servedBy !== "registry" || config.registry === undefined)
     return "guest";
   return Promise.resolve(userOf(request, config).acl?.()).then(anonymousStanding, () => "stranger");
 }
@@ -27,11 +24,11 @@ function isAnonymous(request: FastifyRequest, { security }: HttpServerConfig): b
 }
 
 /** Anybody can keep a request open: by waiting for a change, or by sending or reading slowly. */
-export function countStranger(connections: Connections, { raw, request }: FastifyReply): void {
-  const { connection: socket, standing } = request.ticket;
+export function countStranger(connections: Connections, context: RequestContext): void {
+  const { connection: socket, standing } = context;
   connections.serves(socket, standing);
-  if (standing !== "stranger" || raw.closed) return;
+  if (standing !== "stranger") return;
   const stranger = { destroy: (): unknown => socket.destroy() };
   connections.strangers.enter(stranger);
-  raw.once("close", () => connections.strangers.leave(stranger));
+  context.onClose(() => connections.strangers.leave(stranger));
 }

@@ -56,15 +56,15 @@ export function fleetFeedCall(config: HttpServerConfig): RelayedRoute {
   return {
     headers: [],
     readBody: undefined,
-    async handle({ caller, query, ticket }, reply) {
+    async handle({ caller, context, query }, reply) {
       const { cluster, cursor, rights_version, wait } = query as Record<string, string | undefined>;
       const { feed, fleetFeed } = sourceOf(config);
       const page = await fleetFeed.read({
-        connection: ticket.connection,
+        connection: context.connection,
         cursor: cluster === feed.cluster() ? cursorIn(cursor) : FEED_START,
         rightsVersion: Number(rights_version) || 0,
         waitMs: Math.min(Number(/^\d+/.exec(String(wait)) ?? 0), FLEET_FEED.waitMsMax),
-        onClose: (closed) => reply.raw.once("close", closed),
+        onClose: (closed) => context.onClose(closed),
       });
       // The right may have ended during the wait.
       await caller.require([toHave("registry:node")]);

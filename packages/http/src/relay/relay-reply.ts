@@ -1,26 +1,24 @@
 import { Readable } from "node:stream";
 import type { Logger } from "@caucus/base";
 import {
-  type HandledRequest,
+  maySend,
   noteFailure,
   type RelayedRoute,
   type RouteReply,
-  SMALL_ANSWER_BYTES,
+  type RouteRequest,
+  SMALL_RESPONSE_BYTES,
 } from "@caucus/server/internal/http";
 import type { RelayStream } from "./relay-stream.ts";
 
-/** H29: longer answers count in the budget. A member has many more calls than connections. */
-const UNCOUNTED_BYTES = 1_024;
-
 /** The reply to a relayed request. It sends what Fastify's would. */
 export class RelayReply implements RouteReply {
-  readonly request: HandledRequest;
+  readonly request: RouteRequest;
   readonly raw: RelayStream;
   statusCode = 200;
   readonly #route: RelayedRoute;
   readonly #logger: Logger;
 
-  constructor(request: HandledRequest, raw: RelayStream, route: RelayedRoute, logger: Logger) {
+  constructor(request: RouteRequest, raw: RelayStream, route: RelayedRoute, logger: Logger) {
     this.request = request;
     this.raw = raw;
     this.#route = route;
@@ -41,7 +39,7 @@ export class RelayReply implements RouteReply {
   }
 
   header(name: string, value: string | number): this {
-    this.raw.setHeader(name, value);
+    this.raw.headers[name] = String(value);
     return this;
   }
 
@@ -72,15 +70,12 @@ export class RelayReply implements RouteReply {
   #sendBytes(body: string | Buffer): void {
     const { raw, request, statusCode } = this;
     const bytes = Buffer.byteLength(body);
-    // A request that is refused before its handler has no room.
-    if (bytes > UNCOUNTED_BYTES && request.room !== undefined) {
-      if (!request.room.admits(bytes)) return;
-      request.room.reservation.send(bytes);
-    }
+    if (!maySend(this, bytes)) return;
+    request.context.sending(bytes);
     if (typeof body === "string" && this.getHeader("content-type") === "application/json")
       this.type("application/json; charset=utf-8");
-    raw.setHeader("content-length", bytes);
-    if (bytes <= SMALL_ANSWER_BYTES) raw.sendWhole(statusCode, body);
+    this.header("content-length", bytes);
+    if (bytes <= SMALL_RESPONSE_BYTES) raw.sendWhole(statusCode, body);
     else void raw.sendPieces(statusCode, [body]);
   }
 }

@@ -1,9 +1,7 @@
-import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import { encodeRelayed } from "@caucus/agent/internal";
 import { type CallStream, ERRORS } from "@caucus/grpc/internal";
 import type { Channel } from "@caucus/server/internal";
-import type { OpenAnswer } from "@caucus/server/internal/http";
 
 const PIECE_BYTES: number = 64 * 1_024;
 
@@ -11,39 +9,24 @@ const PIECE_BYTES: number = 64 * 1_024;
  * One call of a relay, in the roles that a socket and Node's response have for a request over HTTP. So
  * a client that reads nothing loses its own stream, and not its agent's connection.
  */
-export class RelayStream implements Channel, OpenAnswer {
-  readonly req: { readonly headers: IncomingHttpHeaders };
+export class RelayStream implements Channel {
   readonly remoteAddress: string | undefined;
   readonly headers: Record<string, string> = {};
   headersSent = false;
   destroyed = false;
-  closed = false;
   flushedBytes = 0;
   /** Of the body, whether it is sent whole or in pieces. */
   sentBytes = 0;
   readonly #stream: CallStream;
-  #listeners: (() => void)[] = [];
+  readonly #listeners: (() => void)[] = [];
 
-  constructor(stream: CallStream, req: RelayStream["req"], remoteAddress: string | undefined) {
+  constructor(stream: CallStream, remoteAddress: string | undefined) {
     this.#stream = stream;
-    this.req = req;
     this.remoteAddress = remoteAddress;
-  }
-
-  setHeader(name: string, value: string | number): void {
-    this.headers[name] = String(value);
   }
 
   once(_event: "close", listener: () => void): void {
     this.#listeners.push(listener);
-  }
-
-  prependOnceListener(_event: "close", listener: () => void): void {
-    this.#listeners.unshift(listener);
-  }
-
-  off(_event: "close", listener: () => void): void {
-    this.#listeners = this.#listeners.filter((each) => each !== listener);
   }
 
   destroy(): void {
@@ -53,7 +36,7 @@ export class RelayStream implements Channel, OpenAnswer {
 
   /** Call this when the gRPC stream has closed. */
   close(): void {
-    this.destroyed = this.closed = true;
+    this.destroyed = true;
     for (const listener of this.#listeners) listener();
   }
 

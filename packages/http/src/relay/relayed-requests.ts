@@ -4,29 +4,30 @@ import type { Socket } from "node:net";
 import { FLEET_FEED, type RelayedRequest } from "@caucus/agent/internal";
 import { assert, CaucusError } from "@caucus/base";
 import type { CallStream } from "@caucus/grpc/internal";
-import { CLIENT_FAULT_HEADER, rightsOf, type Standing, standingOf } from "@caucus/node/internal";
+import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
 import {
   type Applicant,
   CallSlots,
   ClientCounts,
   type Connections,
-  Ticket,
+  type Entrance,
+  isAgentsOwn,
+  RequestContext,
 } from "@caucus/server/internal";
 import {
-  AnswerRoom,
-  type HandledRequest,
+  type HttpRoute,
+  MEMORY_WAIT_MS_MAX,
   type RelayedRoute,
   type RouteRequest,
+  repeaterOf,
   SMALL_BODY_BYTES,
 } from "@caucus/server/internal/http";
 import type { FastifyInstance } from "fastify";
-import { newCall } from "../auth/calls.ts";
+import { callOf } from "../auth/calls.ts";
 import { nameCluster } from "../hooks/cluster-header.ts";
-import { firstKey } from "../hooks/first-key.ts";
 import type { Measure } from "../hooks/http-series.ts";
-import { tellRate } from "../hooks/rate-limit.ts";
-import { isNeverThrottled } from "../hooks/urgent-requests.ts";
+import { asksToWait } from "../hooks/route-table.ts";
 import type { HttpServerConfig } from "../options.ts";
 import { fleetFeedCall, jsonCall } from "./agent-calls.ts";
 import { RelayReply } from "./relay-reply.ts";
@@ -36,7 +37,9 @@ import { RelayStream } from "./relay-stream.ts";
 const WAITS_MAX = 65_536;
 const CALLS_MAX = 8_192;
 const REFUSAL_LINGER_MS = 500;
-const OF_AGENT = "registry:node";
+/** H29: a member has many more calls than connections. */
+const UNCOUNTED_BYTES = 1_024;
+const FLEET_FEED_ROUTE: HttpRoute = { access: "registry:node", kind: "wait" };
 
 export interface RelayParts {
   readonly config: HttpServerConfig;
@@ -47,18 +50,22 @@ export interface RelayParts {
 
 interface Route extends RelayedRoute {
   readonly method: string;
+  readonly declared: HttpRoute;
   readonly options: RouteRequest["routeOptions"];
 }
 
-/** A request gets its caller, its body and its room on the way to its handler. */
-type Request = { -readonly [Field in keyof HandledRequest]: HandledRequest[Field] };
+/** A request gets its context, its body and its repetition on the way to its handler. */
+type Request = { -readonly [Field in keyof RouteRequest]: RouteRequest[Field] };
+
+type Slots = Readonly<Record<"wait" | "other", CallSlots>>;
 
 export class RelayedRequests {
   readonly #parts: RelayParts;
   readonly #admitted: (stream: CallStream) => void;
   readonly #routes = new Map<string, Route>();
-  readonly #waits: CallSlots;
-  readonly #calls: CallSlots;
+  readonly #entrance: Entrance;
+  /** An agent's own calls never wait for those of its clients. */
+  readonly #slots: readonly [ofClients: Slots, ofAgents: Slots];
   readonly #backlog = new ClientCounts(2 * CALLS_MAX);
   #count = 0;
 
@@ -66,34 +73,47 @@ export class RelayedRequests {
   constructor(app: FastifyInstance, parts: RelayParts, admitted: (stream: CallStream) => void) {
     this.#admitted = admitted;
     this.#parts = parts;
-    this.#waits = new CallSlots(WAITS_MAX, parts.connections.strangers);
-    this.#calls = new CallSlots(CALLS_MAX, parts.connections.strangers);
+    const {
+      config: { rateLimit },
+      connections: { strangers },
+      server,
+    } = parts;
+    this.#entrance = {
+      server,
+      rateLimit,
+      uncountedBytes: UNCOUNTED_BYTES,
+      memoryWaitMsMax: MEMORY_WAIT_MS_MAX,
+    };
+    const slots = (): Slots => ({
+      wait: new CallSlots(WAITS_MAX, strangers),
+      other: new CallSlots(CALLS_MAX, strangers),
+    });
+    this.#slots = [slots(), slots()];
     app.addHook("onRoute", (route) => {
-      const { access = "public", bodyLimit = SMALL_BODY_BYTES, config, method, url } = route;
-      const relayed = config?.isAskedByAgents ? jsonCall(app, route) : config?.relayed;
+      const { access, bodyLimit = SMALL_BODY_BYTES, config = {}, method, url } = route;
+      const relayed = config.isAskedByAgents ? jsonCall(app, route) : config.relayed;
       if (relayed === undefined || method === "HEAD") return;
       assert(
-        access === "credential" || access === OF_AGENT,
+        access === "credential" || access === "registry:node",
         `${url} needs a right, so it can't be relayed`,
       );
-      this.#add(String(method), relayed, {
+      const bytesMax = relayed.readBody ? Math.min(bodyLimit, SMALL_BODY_BYTES) : 0;
+      this.#add(String(method), relayed, config.declared as HttpRoute, {
         url,
-        bodyLimit: relayed.readBody ? Math.min(bodyLimit, SMALL_BODY_BYTES) : 0,
-        config: {
-          access,
-          isOfConsul: config?.isOfConsul === true,
-          isForClients: config?.isForClients === true,
-        },
+        bodyLimit: bytesMax,
+        config,
       });
     });
-    const ofFeed = { url: FLEET_FEED.path, bodyLimit: 0, config: { access: OF_AGENT } } as const;
-    this.#add("GET", fleetFeedCall(parts.config), ofFeed);
-    parts.server.metrics
+    const ofFeed = { url: FLEET_FEED.path, bodyLimit: 0, config: {} };
+    this.#add("GET", fleetFeedCall(parts.config), FLEET_FEED_ROUTE, ofFeed);
+    server.metrics
       .series("caucus_http")
-      .gaugeBy("relayed_calls", "Open calls of agents' relays.", "kind", () => [
-        ["wait", this.#waits.open],
-        ["other", this.#calls.open],
-      ]);
+      .gaugeBy("relayed_calls", "Open calls of agents' relays.", "kind", () =>
+        (["wait", "other"] as const).map((kind) => [
+          kind,
+          this.#slots[0][kind].open + this.#slots[1][kind].open,
+        ]),
+      );
   }
 
   /** Returns undefined, and does nothing, if the request must come over HTTP. */
@@ -105,8 +125,8 @@ export class RelayedRequests {
   ): RelayStream | undefined {
     const route = this.#routes.get(head.route);
     if (route === undefined || body.length > route.options.bodyLimit) return undefined;
-    const raw = new RelayStream(stream, head, socket.remoteAddress);
-    const request: Partial<Request> = {
+    const raw = new RelayStream(stream, socket.remoteAddress);
+    const request = {
       id: `relay-${++this.#count}`,
       method: route.method,
       url: head.url,
@@ -116,94 +136,72 @@ export class RelayedRequests {
       body,
       raw: { socket: raw },
       routeOptions: route.options,
-      standing: "user",
-      ticket: new Ticket(socket, stream),
-    };
+    } as Partial<Request> as Request;
     const { config, measure, server } = this.#parts;
-    const reply = new RelayReply(request as Request, raw, route, config.logger);
-    const { ticket } = reply.request;
-    ticket.key = firstKey(reply.request, route.options.url);
-    ticket.receivedBytes = body.length;
+    const reply = new RelayReply(request, raw, route, config.logger);
+    const transport = { socket, channel: raw, request: stream, asksToWait: asksToWait(head) };
+    const context = new RequestContext(this.#entrance, route.declared, transport);
+    request.context = context;
+    context.key = route.declared.keyOf?.(request);
+    context.receivedBytes = body.length;
     raw.once("close", () => {
       const status = reply.statusCode;
-      ticket.sentBytes = raw.sentBytes;
+      context.sentBytes = raw.sentBytes;
       if (reply.sent) measure(reply, { status, isSuccess: status < 400, result: undefined });
-      else server.admission.left(ticket, isBlockingQuery(reply.request));
+      else server.admission.left(context);
+      context.close();
     });
     const begin = (): void => server.admission.admit(this.#applicantOf(stream, route, reply));
     // When a member fails, all of its waits arrive at the others at once.
-    if (isBlockingQuery(reply.request)) {
+    if (context.isWaiting) {
       const { crowd } = server.waits;
-      raw.once("close", () => crowd.withdraw(begin));
+      context.onClose(() => crowd.withdraw(begin));
       crowd.run(begin);
     } else begin();
     return raw;
   }
 
-  #add(method: string, route: RelayedRoute, options: Route["options"]): void {
-    this.#routes.set(`${method} ${options.url}`, { ...route, method, options });
+  #add(method: string, route: RelayedRoute, declared: HttpRoute, options: Route["options"]): void {
+    this.#routes.set(`${method} ${options.url}`, { ...route, method, declared, options });
   }
 
   #applicantOf(stream: CallStream, route: Route, reply: RelayReply): Applicant {
     const { config, server } = this.#parts;
     const request: Request = reply.request;
     const refuse = (thrown: unknown): void => void reply.send(thrown as Error);
+    const handle = (): Promise<unknown> => route.handle(request, reply);
     return {
-      ticket: request.ticket,
-      isProbe: false,
+      context: request.context,
       backlog: this.#backlog,
-      rateLimit: config.rateLimit,
       screen: () => nameCluster(config.service, request, reply) === undefined,
-      tellRate: (limit, verdict) => tellRate(reply, limit, verdict),
-      authenticate: () => (server.anybody === undefined ? this.#authenticate(request) : "user"),
-      isNeverThrottled: () => isNeverThrottled(request),
+      reply,
+      authenticate: () => server.authenticate(callOf(request)),
       takeSlot: () => this.#takeSlot(reply),
       serve: () => {
         this.#admitted(stream);
-        this.#handle(route, reply).catch(refuse);
+        request.caller = request.context.caller;
+        request.repeat = repeaterOf(reply, handle);
+        request.body = route.readBody?.(request.body as Buffer);
+        handle().catch(refuse);
       },
       refuse,
     };
   }
 
-  async #authenticate(request: Request): Promise<Standing> {
-    request.call = newCall(
-      request,
-      request.ticket.connection,
-      isOfAgent(request) ? OF_AGENT : "credential",
-    );
-    request.caller = (await this.#parts.server.authenticate(request.call)) as Request["caller"];
-    request.standing = standingOf(rightsOf(request.caller));
-    return request.standing;
-  }
-
-  #handle(route: Route, reply: RelayReply): Promise<unknown> {
-    const { anybody, budgets } = this.#parts.server;
-    const request: Request = reply.request;
-    const handle = (): Promise<unknown> => route.handle(request, reply);
-    request.caller = (anybody as Request["caller"]) ?? request.caller;
-    request.room = new AnswerRoom(reply, budgets, handle);
-    request.body = route.readBody?.(request.body as Buffer);
-    return handle();
-  }
-
   /** A connection without such a call counts as idle, and may be replaced. */
   #takeSlot(reply: RelayReply): string | undefined {
-    const { raw, request } = reply;
-    const { caller, client, connection: socket, key } = request.ticket;
-    const { connections, server } = this.#parts;
-    const slots = isBlockingQuery(request) ? this.#waits : this.#calls;
-    const call = { client, standing: request.standing, destroy: (): void => preempt(reply) };
+    const { context } = reply.request;
+    const { client, connection: socket, isWaiting, route, standing } = context;
+    const { connections } = this.#parts;
+    const slots = this.#slots[isAgentsOwn(route) ? 1 : 0][isWaiting ? "wait" : "other"];
+    const call = { client, standing, destroy: (): void => preempt(reply) };
     if (!slots.take(call)) {
-      return `agents may have ${slots.max} ${isBlockingQuery(request) ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
+      return `agents may have ${slots.max} ${isWaiting ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
     }
-    connections.multiplexes(socket, request.standing);
-    const relays = connections.relaysOf(socket, isOfAgent(request));
-    const watch =
-      slots === this.#waits ? server.admission.traffic.openWatch(caller, key) : undefined;
+    connections.multiplexes(socket, standing);
+    const relays = connections.relaysOf(socket, isAgentsOwn(route));
     relays.begin(socket);
-    raw.once("close", () => {
-      watch?.close();
+    context.onClose(() => {
       slots.giveBack(call);
       relays.end(socket);
     });
@@ -217,12 +215,4 @@ function preempt(reply: RelayReply): void {
   reply.header(CLIENT_FAULT_HEADER, "true").send(error);
   // A client that reads nothing must not keep its call.
   setTimeout(() => reply.raw.destroy(), REFUSAL_LINGER_MS).unref();
-}
-
-function isOfAgent({ routeOptions }: RouteRequest): boolean {
-  return routeOptions.config.access === OF_AGENT;
-}
-
-function isBlockingQuery({ method, query, routeOptions }: RouteRequest): boolean {
-  return routeOptions.url === FLEET_FEED.path || (method === "GET" && "index" in (query as object));
 }

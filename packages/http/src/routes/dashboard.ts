@@ -1,9 +1,11 @@
 /** Serves the files of the dashboard. They hold no data, so they ask for no credential. */
+
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { CaucusError } from "@caucus/base";
+import { ofNode } from "@caucus/server/internal/http";
 import type { FastifyInstance } from "fastify";
 import { DASHBOARD_PATH } from "../hooks/browser-guard.ts";
 import type { HttpServerConfig } from "../options.ts";
@@ -33,7 +35,7 @@ const HEADERS = {
   vary: "Accept-Encoding",
 } as const;
 
-const ROUTE = { access: "public", schema: { hide: true } } as const;
+const ROUTE = ofNode("public", { hide: true });
 
 interface StaticFile {
   readonly plain: Buffer;

@@ -2,7 +2,8 @@
 
 import { problemResponses } from "@caucus/api";
 import { ERROR_REASONS } from "@caucus/base";
-import type { RouteAccess } from "@caucus/server/internal/http";
+import type { HttpRoute } from "@caucus/server/internal/http";
+import { ofNode } from "@caucus/server/internal/http";
 import swagger from "@fastify/swagger";
 import type { FastifySwaggerUiOptions } from "@fastify/swagger-ui";
 import swaggerUi from "@fastify/swagger-ui";
@@ -87,7 +88,7 @@ export async function registerOpenApi(
   });
   // Built once: all routes are registered before the first request.
   let text: string | undefined;
-  app.get("/spec", { access: "public", schema: specSchema }, async (_request, reply) => {
+  app.get("/spec", ofNode("public", specSchema), async (_request, reply) => {
     text ??= JSON.stringify(app.swagger());
     return reply.type("application/json; charset=utf-8").send(text);
   });
@@ -114,7 +115,7 @@ function describeRefusals(schema: FastifySchema = {}): FastifySchema {
   return { ...schema, response: { ...problemResponses, ...(schema.response ?? {}) } };
 }
 
-function describeAccess(schema: FastifySchema, access: RouteAccess = "public"): FastifySchema {
+function describeAccess(schema: FastifySchema, access: HttpRoute["access"]): FastifySchema {
   if (access === "public") return schema;
   return { ...schema, security: [{ bearer: access === "credential" ? [] : [access] }] };
 }

@@ -1,24 +1,27 @@
 /** Reads the options of reads and writes from a query. */
-import { type ListQuery, STALE_MS_MAX, type WriteQuery } from "@caucus/api";
+import type { ListQuery, WriteQuery } from "@caucus/api";
 import type { FencingToken, ReadOptions, SessionTag, WriteOptions } from "@caucus/node";
-import { invalid, lockBytes, positiveInteger, quote } from "@caucus/server/internal/http";
-import type { FastifyRequest } from "fastify";
+import type { RequestContext } from "@caucus/server/internal";
+import { invalid, lockBytes, positiveInteger } from "@caucus/server/internal/http";
 
-const TIMEOUT_MS_MAX = 60_000;
+interface Asking<Query> {
+  readonly context: RequestContext;
+  readonly query: Query;
+}
 
 export function writeOptions(
-  request: Pick<FastifyRequest, "room" | "ticket"> & { readonly query: WriteQuery },
+  { context, query }: Asking<WriteQuery>,
   config: { readonly forwardWrites: boolean },
 ): WriteOptions {
-  const { query } = request;
+  const { room, ticket, timeoutMs } = context.options;
   const forward = query.forward === undefined ? config.forwardWrites : query.forward === "true";
   return {
     forward,
-    ticket: request.ticket,
-    room: request.room,
+    ticket,
+    room,
     session: sessionTag(query),
     fencing: fencingToken(query),
-    timeoutMs: timeoutOf(query.timeout_ms),
+    timeoutMs,
   };
 }
 
@@ -43,42 +46,15 @@ function fencingToken({ lock, token }: WriteQuery): FencingToken | undefined {
   return { lock: lockBytes(lock, "lock"), token: positiveInteger("token", token) };
 }
 
+/** `usual` holds unless the client chooses the consistency. */
 export function readOptions(
-  consistency: "local" | "linearizable",
-  timeoutMs: string | undefined,
+  { context, query }: Asking<unknown>,
+  usual: "local" | "linearizable" = "linearizable",
 ): ReadOptions {
-  return timeoutMs === undefined
-    ? { consistency }
-    : { consistency, timeoutMs: timeoutOf(timeoutMs) };
-}
-
-/** The options of a read whose client chooses the consistency. */
-export function chosenReadOptions({
-  consistency,
-  max_stale_ms: text,
-  timeout_ms,
-}: Pick<ListQuery, "consistency" | "max_stale_ms" | "timeout_ms">): ReadOptions {
-  if (text === undefined) return readOptions(consistency ?? "linearizable", timeout_ms);
-  if (consistency === "linearizable") {
-    throw invalid("max_stale_ms can't be combined with consistency=linearizable");
-  }
-  const maxStaleMs = /^\d{1,8}$/.test(text) ? Number(text) : Number.NaN;
-  if (!(maxStaleMs >= 1 && maxStaleMs <= STALE_MS_MAX)) {
-    throw invalid(`max_stale_ms must be an integer from 1 to ${STALE_MS_MAX}, not ${quote(text)}`);
-  }
-  return { ...readOptions("local", timeout_ms), maxStaleMs };
-}
-
-export function timeoutOptions(text: string | undefined): { readonly timeoutMs?: number } {
-  const timeoutMs = timeoutOf(text);
-  return timeoutMs === undefined ? {} : { timeoutMs };
-}
-
-export function timeoutOf(text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  const timeoutMs = /^\d{1,6}$/.test(text) ? Number(text) : Number.NaN;
-  if (!(timeoutMs >= 1 && timeoutMs <= TIMEOUT_MS_MAX)) {
-    throw invalid(`timeout_ms must be an integer from 1 to ${TIMEOUT_MS_MAX}, not ${quote(text)}`);
-  }
-  return timeoutMs;
+  const { consistency, max_stale_ms: text } = query as ListQuery;
+  const { ticket, timeoutMs } = context.options;
+  if (text === undefined) return { consistency: consistency ?? usual, ticket, timeoutMs };
+  if (consistency !== "linearizable")
+    return { consistency: "local", ticket, timeoutMs, maxStaleMs: Number(text) };
+  throw invalid("max_stale_ms can't be combined with consistency=linearizable");
 }

@@ -10,6 +10,8 @@ const VALIDATION = {
   allowUnionTypes: true,
   // The tests check the schemas. Here, it would hold up the first request that has a body by 50 ms.
   validateSchema: false,
+  // `holdToDeclarations` checks this range.
+  keywords: ["x-range"],
 };
 
 /**

@@ -1,6 +1,7 @@
 import { Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { drainOf } from "@caucus/server/internal";
+import type { CaucusError } from "@caucus/base";
+import { isDismissal } from "@caucus/server/internal";
 import { BEARER_PROTOCOL, problemOf, sendProblem } from "@caucus/server/internal/http";
 import websocket from "@fastify/websocket";
 import type { FastifyReply } from "fastify";
@@ -24,11 +25,6 @@ export async function acceptWebSockets(app: TypedApp, handshakeMs: number): Prom
     },
     // The library itself closes a client that breaks the protocol, with the matching code.
     errorHandler: () => {},
-  });
-  app.websocketServer.on("connection", (client, { socket }) => {
-    drainOf(socket)?.on("end", () =>
-      client.close(CLOSE_CODES.goingAway, "the certificate of this connection expires"),
-    );
   });
 }
 
@@ -70,3 +66,11 @@ export function askForUpgrade(reply: FastifyReply): FastifyReply {
 
 /** Close codes from RFC 6455 and its registry: going away, policy violation, try again later. */
 export const CLOSE_CODES = { goingAway: 1001, refused: 1008, tryLater: 1013 } as const;
+
+/** For `RequestContext.onEnd`. */
+export function closeWith(socket: WebSocket, error: CaucusError): void {
+  const { code, message, reason = code } = error;
+  const isPassing = code === "unavailable" || code === "rate_limited";
+  if (isDismissal(error)) socket.close(CLOSE_CODES.goingAway, message);
+  else socket.close(isPassing ? CLOSE_CODES.tryLater : CLOSE_CODES.refused, reason);
+}

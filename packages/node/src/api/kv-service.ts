@@ -98,17 +98,15 @@ export interface ListOptions extends ReadOptions {
    * Asks for {@link KeyListing.count} too. A count can take many turns, and fails with `unavailable`
    * once `isWanted` returns false. No view keeps its revision from being compacted.
    */
-  readonly count?:
-    | {
-        readonly isWanted: () => boolean;
-        /** @internal The node first forgets all that it remembers of earlier counts. */
-        readonly isAnew?: boolean;
-      }
-    | undefined;
+  readonly count?: { readonly isWanted: () => boolean } | undefined;
+  /** @internal Like `count`, while `ticket` is open. `anew`: the node first forgets its earlier counts. */
+  readonly counts?: true | "anew" | undefined;
   /** @internal The page is returned as `encoded`, without `entries`. */
   readonly encoding?: PageEncoding | undefined;
   /** @internal The page ends before it has more bytes than this, or than `LIST_BYTES_MAX`, but has one record. */
   readonly bytesMax?: number | undefined;
+  /** @internal If the first record exceeds `bytesMax`, the page is empty instead. */
+  readonly isStrict?: boolean | undefined;
   /** @internal `small`: the page ends where a reader thread would be needed. `large`: it is known to need one. */
   readonly pageSize?: "small" | "large" | undefined;
   /** @internal A page that has fewer keys, and is not the last one, is not wanted: an empty one is returned. */
@@ -130,6 +128,8 @@ export interface KeyListing {
   readonly next: Uint8Array | undefined;
   /** @internal Set if the key `next` did not exist at the revision, so that this may be the last page. */
   readonly isNextDead?: true;
+  /** @internal What the record `next` would add to a page; 0 if that is not known. */
+  readonly nextBytes?: number | undefined;
   /** @internal What the `encoding` has made of so many keys. */
   readonly encoded?: { readonly keys: number; readonly page: unknown } | undefined;
   /** The number of keys in the whole range, if that was asked for. */
@@ -356,7 +356,7 @@ export interface KeyValues {
   /**
    * With the view, lists of the range can read the revision of the first one, even once that is
    * compacted. From then on, they fail with `unavailable` after 30 s without a list, or after an
-   * hour. Close the view afterwards. Fails with `overloaded` if 16 are open.
+   * hour. Close the view afterwards. Fails with `overloaded` if 1,024 are open.
    */
   openView(range: KeyRange): Promise<ListView>;
   /** Who holds a lock, and how many wait for it. */

@@ -19,7 +19,7 @@ export interface Leases {
 
 export interface LeaseOptions {
   /** Default 5,000, range 1 to 60,000. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
 }
 
 export interface LeaseRenewal {

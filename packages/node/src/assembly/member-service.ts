@@ -149,8 +149,7 @@ export class MemberService implements KvService {
     keptMs: number | undefined,
   ): Promise<WriteResult> {
     return new Promise((resolve, reject) => {
-      const { forward = true, session, ticket, trace = ticket } = options;
-      const isWanted = options.isWanted ?? (ticket && ((): boolean => ticket.isOpen));
+      const { forward = true, isWanted, session, ticket, trace = ticket } = options;
       const data = options.encoded ?? encodeCommand(checkedCommand(command, options), session);
       const deadlineMs = keptMs ?? arrivalDeadline(this.#parts, options);
       const { autopilot, writes } = this.#require("not_applied");
@@ -171,7 +170,7 @@ export class MemberService implements KvService {
       }
       const principal = options.principal && encodePrincipal(options.principal);
       if (trace !== undefined) trace.logIndex = UNFINISHED;
-      writes.submit({ data, principal, deadlineMs, forward, isWanted }, (outcome) => {
+      writes.submit({ data, principal, deadlineMs, forward, isWanted, ticket }, (outcome) => {
         if (outcome.kind === "applied") {
           const { index, result, term } = outcome;
           if (trace !== undefined) trace.logIndex = index;
@@ -227,11 +226,11 @@ export class MemberService implements KvService {
     const listing = await this.#reads.read(options, of, () =>
       readPage(this.#parts, range, limit, options, check),
     );
-    if (options.count === undefined) return listing;
+    if ((options.count ?? options.counts) === undefined) return listing;
     const { encoded, entries, next, revision } = listing;
     const rest = next && { from: next, to: range.to };
     const at = options.revision ?? revision;
-    const count = rest ? await this.#longReads.count(rest, at, options.count) : 0;
+    const count = rest ? await this.#longReads.count(rest, at, options) : 0;
     return { ...listing, count: (encoded?.keys ?? entries.length) + count };
   }
 

@@ -146,11 +146,15 @@ export class CheckedCaller implements Caller {
     return this.#nextRefresh;
   }
 
-  hold(demands: readonly RequiredPermission[], end: (error: CaucusError) => void): Hold {
+  /** Unless it `isStream`, it does not count towards the streams of its user. */
+  hold(
+    demands: readonly RequiredPermission[],
+    end: (error: CaucusError) => void,
+    isStream: boolean = true,
+  ): Hold {
     this.check(demands);
-    const { holds, meters } = this.#access;
     // A connection that only carries streams is none itself.
-    const released = demands.length > 0 ? this.#measure((of) => meters.openStream(of)) : undefined;
+    const released = isStream && demands.length > 0 ? this.countStream() : undefined;
     const denial = (): CaucusError | undefined => {
       const found = this.denial(demands);
       if (found === undefined) {
@@ -172,7 +176,7 @@ export class CheckedCaller implements Caller {
     const dependsOnRights =
       isWithdrawn === undefined && demands.every(({ kind }) => kind === "keys");
     const group = dependsOnRights ? (tokenHash ?? JSON.stringify(principal)) : undefined;
-    return holds.add(denial, end, () => released?.(), group);
+    return this.#access.holds.add(denial, end, () => released?.(), group);
   }
 
   /** For a stream that has no {@link hold}. Returns the function to call when it ends. */

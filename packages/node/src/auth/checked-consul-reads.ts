@@ -5,8 +5,8 @@ import {
   requiredPermissions,
 } from "@caucus/kv";
 import { leaseOfSession, ofAcl } from "@caucus/kv/internal";
-import type { ConsulReads, ListedConsulSession } from "../api/member/consul-reads.ts";
 import type { ReadOptions } from "../api/kv-service.ts";
+import type { ConsulReads, ListedConsulSession } from "../api/member/consul-reads.ts";
 
 /** How many keys of a session are searched for one that the client may know. */
 const TELLING_KEYS_MAX = 16;

@@ -25,7 +25,6 @@ import {
 } from "@caucus/kv";
 import { covers } from "@caucus/kv/internal";
 import type { Caller, KeyUse } from "../api/caller.ts";
-import type { ConsulReads } from "../api/member/consul-reads.ts";
 import type {
   KeyWatch,
   PartialWatch,
@@ -54,6 +53,7 @@ import type {
   LeaseRenewal,
   Leases,
 } from "../api/lease-service.ts";
+import type { ConsulReads } from "../api/member/consul-reads.ts";
 import type { MemberStore } from "../api/member/member-api.ts";
 import {
   type CheckedWriteOptions,

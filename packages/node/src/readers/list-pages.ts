@@ -26,6 +26,7 @@ interface PageContext extends Pick<NodeContext, "readers" | "state"> {
 
 interface PageQuery extends ListQuery {
   readonly bytesMax: number;
+  readonly isStrict: boolean | undefined;
   readonly keysMin: number;
   readonly argument: unknown;
 }
@@ -67,6 +68,7 @@ export function readPage(
     revision,
     keysOnly,
     bytesMax,
+    isStrict: options.isStrict,
     keysMin,
     argument: encoding?.argument,
   };
@@ -106,7 +108,7 @@ export function readPage(
 }
 
 function findWhole(state: StateReader, query: PageQuery): FoundPage {
-  const page = findPage(state, query, query.bytesMax);
+  const page = findPage(state, query, query.bytesMax, query.isStrict);
   const isWanted = page.next === undefined || page.found.length >= query.keysMin;
   return isWanted ? page : { found: [], next: query.from };
 }
@@ -114,7 +116,15 @@ function findWhole(state: StateReader, query: PageQuery): FoundPage {
 /** Undefined if the page is larger. Finding that out reads no large value. */
 function findSmall(state: StateReader, query: PageQuery): FoundPage | undefined {
   const limit = Math.min(query.limit, SMALL_PAGE_KEYS);
-  const page = findPage(state, { ...query, limit }, Math.min(query.bytesMax, SMALL_PAGE_BYTES));
+  const page = findPage(
+    state,
+    { ...query, limit },
+    Math.min(query.bytesMax, SMALL_PAGE_BYTES),
+    query.isStrict,
+  );
+  const isFull =
+    page.found.length < limit && query.bytesMax <= SMALL_PAGE_BYTES && !page.isNextDead;
+  if (isFull && query.keysMin === 0) return page;
   return page.next === undefined || page.found.length === query.limit ? page : undefined;
 }
 
@@ -127,7 +137,10 @@ function listingOf(
   const { found, next } = page;
   const entries = entriesOf(state, page, query.keysOnly);
   const revision = currentRevision(state);
-  const end = page.isNextDead === true ? ({ isNextDead: true } as const) : undefined;
+  const end =
+    page.isNextDead === true
+      ? ({ isNextDead: true } as const)
+      : page.nextBytes && { nextBytes: page.nextBytes };
   if (encode === undefined) return Object.assign({ entries, next, revision }, end);
   const valueBytes = found.map(({ stored }) => stored.valueBytes);
   const encoded = {

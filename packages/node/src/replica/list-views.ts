@@ -9,7 +9,7 @@ import { type PointReader, revisionProblem, type StateStore } from "@caucus/kv";
 import type { ListView } from "../api/kv-service.ts";
 import { type PinContext, PinnedSnapshot } from "./pinned-snapshot.ts";
 
-/** Far more than a server has slots for long answers, so that its clients wait there instead. */
+/** More than the shares of a server's callers add up to, so that its clients wait there instead. */
 const VIEWS_MAX = 1_024;
 
 interface OpenView {

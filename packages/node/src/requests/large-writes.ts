@@ -39,7 +39,8 @@ export interface QueuedWrite {
   readonly data: Uint8Array;
   /** Monotonic. */
   readonly deadlineMs: number;
-  /** As in {@link WriteOptions}. */
+  /** Both as in {@link WriteOptions}. */
+  readonly ticket?: { readonly isOpen: boolean } | undefined;
   readonly isWanted?: (() => boolean) | undefined;
 }
 
@@ -88,7 +89,7 @@ export class LargeWrites {
       return;
     }
     const pass = (queue: WriteQueue, releaseEarlier: () => void, next: typeof run): void => {
-      const { data, deadlineMs, isWanted = () => true } = write;
+      const { data, deadlineMs, isWanted, ticket } = write;
       const bytes = queues === undefined ? this.#longWriteBytes : data.length;
       const nowMs = this.#clock.monotonicMs();
       const overdueMs = nowMs + (deadlineMs - nowMs) * QUEUED_SHARE_MAX;
@@ -97,7 +98,7 @@ export class LargeWrites {
           ended();
           releaseEarlier();
         };
-        if (!isOverdue && isWanted()) return next(release);
+        if (!isOverdue && (isWanted?.() ?? ticket?.isOpen ?? true)) return next(release);
         release();
         refuse(isOverdue ? "overdue" : "unwanted");
       });

@@ -11,6 +11,7 @@ import {
   type StateReader,
   type StateSnapshot,
 } from "@caucus/kv";
+import type { ListOptions } from "../api/kv-service.ts";
 import { COUNT_KEYS } from "../readers/count-keys.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { OneAtATime } from "../runtime/one-at-a-time.ts";
@@ -19,12 +20,6 @@ import { OneAtATime } from "../runtime/one-at-a-time.ts";
 const TURN_WORK_BYTES: number = 1024 * 1024;
 
 type Transaction = (reader: StateReader) => Steps<CommandResult>;
-
-/** Written out, because the published `ListOptions` lacks its internal fields. */
-interface CountOptions {
-  readonly isWanted: () => boolean;
-  readonly isAnew?: boolean;
-}
 
 export interface LongReadsParts
   extends Pick<NodeContext, "clock" | "deadlines" | "readers" | "slices" | "state"> {
@@ -56,13 +51,18 @@ export class LongReads {
   }
 
   /** @throws CaucusError `compacted` or `unavailable` */
-  count(range: KeyRange, revision: number, { isAnew, isWanted }: CountOptions): Promise<number> {
+  count(
+    range: KeyRange,
+    revision: number,
+    { count, counts, ticket }: ListOptions,
+  ): Promise<number> {
     const { readers, require, state } = this.#parts;
     const member = require();
-    if (member !== this.#member || isAnew === true) this.#history++;
+    if (member !== this.#member || counts === "anew") this.#history++;
     this.#member = member;
     const check = (): void => {
-      if (require() !== member || !isWanted())
+      ticket?.check();
+      if (require() !== member || count?.isWanted() === false)
         throw new CaucusError("unavailable", "the count was given up");
     };
     const query = { range, revision, history: this.#history };

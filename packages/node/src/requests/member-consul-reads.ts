@@ -13,6 +13,7 @@ import {
   type SessionLease,
   sessionsAfter,
 } from "@caucus/kv/internal";
+import type { ReadOptions } from "../api/kv-service.ts";
 import type {
   ConsulReads,
   ConsulSessionListing,
@@ -20,7 +21,6 @@ import type {
   ListedConsulSession,
   TxnReadOptions,
 } from "../api/member/consul-reads.ts";
-import type { ReadOptions } from "../api/kv-service.ts";
 import { commandError } from "../api/refusals.ts";
 import { checkLimit } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";

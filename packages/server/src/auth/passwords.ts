@@ -35,7 +35,9 @@ export interface SignInRequest {
   readonly password: string;
   readonly ttlMs: number;
   /** False once nobody waits for the answer. */
-  isWanted(): boolean;
+  isWanted?(): boolean;
+  /** @internal */
+  readonly context?: { check(): void };
 }
 
 /** H103: hashes the passwords of users, and gives a token for one, on a member with a secret. */
@@ -114,8 +116,9 @@ export class Passwords {
   }
 
   /** Returns the id of the password. The limits are asked again: many guesses can wait at once. */
-  async #check(call: Call, { isWanted, name, password }: SignInRequest): Promise<string> {
-    if (!isWanted()) throw new CaucusError("aborted", "the client has gone");
+  async #check(call: Call, { context, isWanted, name, password }: SignInRequest): Promise<string> {
+    context?.check();
+    if (isWanted?.() === false) throw new CaucusError("aborted", "the client has gone");
     this.#countFailures(call, name, 0);
     const user = this.#userOf(name);
     const stored = user?.isDisabled === false ? user.password : undefined;

@@ -4,9 +4,8 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
-import type { MemberCaller, Standing } from "@caucus/node/internal";
-import type { Call } from "../admission/call.ts";
-import type { Ticket } from "../admission/ticket.ts";
+import type { MemberCaller } from "@caucus/node/internal";
+import type { RequestContext } from "../context/request-context.ts";
 import type { Channel } from "../memory/memory-pool.ts";
 
 export interface RouteRequest {
@@ -22,7 +21,6 @@ export interface RouteRequest {
     readonly url: string | undefined;
     readonly bodyLimit: number;
     readonly config: {
-      readonly access?: string;
       readonly onlyReads?: boolean;
       readonly isOfConsul?: boolean;
       readonly isForClients?: boolean;
@@ -30,15 +28,15 @@ export interface RouteRequest {
     };
   };
   readonly ws?: boolean;
-  readonly ticket: Ticket;
-  readonly call: Call | undefined;
+  readonly context: RequestContext;
   readonly caller: MemberCaller;
-  readonly standing: Standing;
+  /** Set for a read: waits until `held` has its memory, and runs the handler again. */
+  readonly repeat: ((held: Promise<void>) => Promise<void>) | undefined;
 }
 
 export interface RouteReply {
   readonly request: RouteRequest;
-  readonly raw: OpenAnswer;
+  readonly raw: { readonly headersSent: boolean; destroy(): unknown };
   readonly statusCode: number;
   readonly sent: boolean;
   code(status: number): RouteReply;
@@ -49,15 +47,4 @@ export interface RouteReply {
   getHeaders(): object;
   removeHeader(name: string): unknown;
   send(payload?: string | Buffer | Readable | Error): RouteReply;
-}
-
-/** An answer as Node.js has it. It closes when it is sent, or when its client has gone. */
-export interface OpenAnswer {
-  readonly req: { readonly headers: IncomingHttpHeaders };
-  readonly closed: boolean;
-  readonly destroyed: boolean;
-  readonly headersSent: boolean;
-  setHeader(name: string, value: number): unknown;
-  once(event: "close", listener: () => void): unknown;
-  off(event: "close", listener: () => void): unknown;
 }

@@ -73,11 +73,20 @@ export function revisionOf(text: string | undefined, field = "revision"): number
   return text === undefined ? undefined : positiveInteger(field, text);
 }
 
-/** Parses a number in a path or query. */
+/** Parses every integer in a path, a query or a header. */
+export function integerOf(
+  field: string,
+  text: string | number,
+  [min, max]: readonly [number, number],
+): number {
+  const number = /^\d{1,16}$/.test(`${text}`) ? Number(text) : Number.NaN;
+  if (number >= min && number <= max) return number;
+  const most = max >= 2 ** 53 - 2 ? `2^53 - ${2 ** 53 - max}` : max;
+  throw invalid(`${field} must be an integer from ${min} to ${most}, not ${quote(text)}`);
+}
+
 export function positiveInteger(field: string, text: string): number {
-  const number = /^\d{1,16}$/.test(text) ? Number(text) : 0;
-  if (number >= 1 && number <= Number.MAX_SAFE_INTEGER) return number;
-  throw invalid(`${field} must be an integer from 1 to 2^53 - 1, not ${quote(text)}`);
+  return integerOf(field, text, [1, Number.MAX_SAFE_INTEGER]);
 }
 
 /** Parses the id of a lease. */

@@ -10,10 +10,7 @@ import { bearerOf } from "./route-options.ts";
  * The options of a route that every node answers from its own copy. Its handler judges rights through
  * {@link userOf}; the gate has only made sure that the credential is valid.
  */
-export const OF_REGISTRY = {
-  access: "credential",
-  config: { isAboutNode: true, isOfRegistry: true },
-} as const;
+export const OF_REGISTRY = { access: "credential", kind: "plain", servedBy: "registry" } as const;
 
 type Config = Pick<ServerConfig, "registry">;
 

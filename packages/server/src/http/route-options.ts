@@ -1,15 +1,9 @@
 /** What a route declares about itself, and what the hooks of `@caucus/http` give its requests. */
-import type { MemberCaller, Standing } from "@caucus/node/internal";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import type { Access, Call } from "../admission/call.ts";
-import type { Ticket } from "../admission/ticket.ts";
-import type { AnswerRoom } from "./answer-room.ts";
+import type { Route } from "../context/route.ts";
 import type { RouteReply, RouteRequest } from "./exchange.ts";
 
-export type RouteAccess = "public" | Access;
-
-/** A request as its handler gets it. */
-export type HandledRequest = RouteRequest & { readonly room: AnswerRoom };
+export type HttpRoute = Route<RouteRequest>;
 
 /** What a member needs to serve a route for an agent. Its `access` must be `credential` or `registry:node`. */
 export interface RelayedRoute {
@@ -19,25 +13,29 @@ export interface RelayedRoute {
   readonly readBody: ((bytes: Buffer) => unknown) | undefined;
   /** Whether a request with this body only reads, although its method says otherwise. */
   readonly onlyReads?: ((bytes: Buffer) => boolean) | undefined;
-  handle(request: HandledRequest, reply: RouteReply): Promise<unknown>;
+  handle(request: RouteRequest, reply: RouteReply): Promise<unknown>;
   /** Sends an error in the format of the route's API. */
   refuse(thrown: unknown, reply: RouteReply): unknown;
 }
 
 declare module "fastify" {
   interface RouteShorthandOptions {
-    /** The server does not start if a route lacks this. */
-    access?: RouteAccess;
+    /** @internal These four are the {@link Route}. Users' own Fastify must not require them. */
+    access: HttpRoute["access"];
+    /** @internal */
+    kind: HttpRoute["kind"];
+    /** @internal */
+    servedBy?: HttpRoute["servedBy"];
+    /** @internal */
+    keyOf?: HttpRoute["keyOf"];
   }
   interface FastifyContextConfig {
-    /** A copy of the route's `access`, for hooks. */
-    access?: RouteAccess;
+    /** A copy of the route's declaration, for hooks. */
+    declared?: HttpRoute;
+    /** `--client-cert-auth` lets its clients in without one, like those of public probes. */
+    needsNoCertificate?: boolean;
     /** Whether agents without gossip call the route on their relays, in their own name. */
     isAskedByAgents?: boolean;
-    /** Whether the route concerns only the node that is asked, so that another can't answer it. */
-    isAboutNode?: boolean;
-    /** Whether every node answers the route from its copy of the registry. */
-    isOfRegistry?: boolean;
     /** Whether it is a route below `/v1`. */
     isOfConsul?: boolean;
     /** An agent asks it for its clients, and says with `FOR_CONSUL_HEADER` that one has come to `/v1`. */
@@ -62,20 +60,45 @@ declare module "fastify" {
     takes?: readonly string[];
   }
   interface FastifyRequest {
-    /** The only way to keys and leases. Public routes have none. */
-    caller: MemberCaller;
-    /** Known before the body is read. */
-    standing: Standing;
-    /** Use `callOf`. */
-    call: Call | undefined;
-    ticket: Ticket;
-    /** Set before the handler runs. */
-    room: AnswerRoom;
+    /** @internal */
+    context: RouteRequest["context"];
+    /** @internal That of `context`: the only way to keys and leases. */
+    readonly caller: RouteRequest["caller"];
+    /** @internal */
+    repeat: RouteRequest["repeat"];
   }
 }
 
-/** The `config` of routes that concern only the node that is asked. */
-export const ABOUT_NODE = { isAboutNode: true } as const;
+type Fields = Readonly<Record<string, unknown>> | null | undefined;
+
+/** For `keyOf`: the key, prefix or lock that a request names in its path, its query or its body. */
+function namedKey(request: RouteRequest): unknown {
+  const [params, query, body] = [request.params, request.query, request.body] as Fields[];
+  const inPath = params?.["*"] || params?.["name"] || params?.["key"];
+  return inPath || query?.["key"] || query?.["prefix"] || query?.["from"] || body?.["key"] || "";
+}
+
+type Declared<Schema> = Omit<HttpRoute, "keyOf"> & { readonly schema: Schema };
+
+/** Declares a plain route that members serve. */
+export function plain<const Schema>(access: HttpRoute["access"], schema: Schema): Declared<Schema> {
+  return { access, kind: "plain", schema };
+}
+
+/** Declares a plain route that concerns the node that is asked. */
+export function ofNode<const Schema>(
+  access: HttpRoute["access"],
+  schema: Schema,
+): Declared<Schema> {
+  return { access, kind: "plain", servedBy: "node", schema };
+}
+
+/** The declarations that many routes share. */
+export const PLAIN = { access: "credential", kind: "plain" } as const;
+export const ON_KEY: Pick<Required<HttpRoute>, "access" | "keyOf" | "kind"> = {
+  ...PLAIN,
+  keyOf: namedKey,
+};
 
 /** A browser sends its credential as a subprotocol: this, followed by the credential in base64url. */
 export const BEARER_PROTOCOL = "caucus.bearer.";

@@ -1,4 +1,5 @@
 /** One request for a lock, from joining its queue until it holds the lock or leaves the queue. */
+
 import { assert, CaucusError, latin1 } from "@caucus/base";
 import {
   type AcquireLock,
@@ -7,6 +8,7 @@ import {
   type Command,
   claimKey,
 } from "@caucus/node";
+import type { RequestContext } from "../context/request-context.ts";
 import type { Sleeper } from "./queue-watch.ts";
 
 /** A lease is renewed four times within its time to live, and at least this often. */
@@ -27,11 +29,11 @@ export interface LockRequest {
   /** Default: no limit. */
   readonly waitMs?: number | undefined;
   /** Of each write. Default 5,000. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** Aborted when the client has gone. */
   readonly gone: AbortSignal;
-  /** @internal The wait ends before the certificate of this connection does, and its claim stays. */
-  readonly socket?: object;
+  /** @internal The wait ends before the certificate of its connection does, and its claim stays. */
+  readonly context?: RequestContext;
   /** Called after each renewal. */
   readonly queued: (claim: ClaimResult) => void;
 }

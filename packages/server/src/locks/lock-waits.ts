@@ -1,14 +1,12 @@
 import { CaucusError, latin1 } from "@caucus/base";
 import { type ClaimResult, type KeyValues, toLock } from "@caucus/node";
-import { drainOf } from "../admission/certificate-drain.ts";
+import { EXPIRING } from "../context/request-context.ts";
 import { type LockRequest, LockWaiter } from "./lock-waiter.ts";
 import { QueueWatch } from "./queue-watch.ts";
 
 const WAITERS_MAX = 10_000;
 const NOT_APPLIED = { outcome: "not_applied" } as const;
 const STOPPING = "this node is stopping; send the request to another one, with the same lease";
-const EXPIRING =
-  "the certificate of this connection expires; send the request again, with the same lease";
 
 /** Rejects if the member loses its leader for long, and so can neither renew nor hear of a hand-over. */
 type WhileLed = (work: () => Promise<ClaimResult>) => Promise<ClaimResult>;
@@ -47,9 +45,10 @@ export class LockWaits {
     const { lock, mayWait } = command;
     const waiter = new LockWaiter(request);
     const hold = mayWait ? caller.hold(demands, (error) => waiter.fail(error)) : undefined;
-    const forget = drainOf(request.socket)?.on("end", () =>
-      waiter.fail(new CaucusError("unavailable", EXPIRING)),
-    );
+    request.context?.onEnd((error) => {
+      const message = `${error.message}; send the request again, with the same lease`;
+      if (error === EXPIRING) waiter.fail(new CaucusError("unavailable", message));
+    });
     let queue: QueueWatch | undefined;
     this.#waiters++;
     try {
@@ -63,7 +62,6 @@ export class LockWaits {
     } finally {
       this.#waiters--;
       hold?.release();
-      forget?.();
       queue?.remove(waiter);
     }
   }

@@ -1,34 +1,43 @@
 import type { Logger } from "@caucus/base";
 import { MEMORY } from "@caucus/base/internal";
 import type { Standing } from "@caucus/node/internal";
+import { clientShareOf } from "../admission/client-shares.ts";
 import { MemoryBudget } from "./memory-budget.ts";
 
 const MIB = 1_024 * 1_024;
 export const REQUEST_BYTES_MAX: number = 10 * MIB;
 /** The etcd port joins all events of a revision, which must fit for any caller and with any sum. */
 const CLIENT_EVENT_BYTES = 32 * MIB;
+/** What one view, and one slot, count for in their budgets. */
+export const VIEW_BYTES: number = 64 * 1_024;
+export const SLOT_BYTES: number = 4 * MIB;
+/** A slow client takes megabytes at once from the system's buffers, and then nothing for a while. */
+const SPARE_IDLE_MS = 120_000;
 
 /** The memory that the clients of all protocols share. */
 export interface Budgets {
   /** H31: up to four requests of the largest size; half for one client. */
   readonly requests: MemoryBudget;
-  /** H29: answers that clients have not read; about 16 full pages of a list. */
+  /** H29: responses that stay whole until their clients have read them. */
   readonly answers: MemoryBudget;
   /** H51: large messages of watches that clients have not read. */
   readonly events: MemoryBudget;
-  /** H43: a slot of two pages for each long answer that is being built or sent. */
+  /** H43: the unsent pages of streamed lists, beyond what comes with their views. */
   readonly lists: MemoryBudget;
-  /** H104: answers to strangers. */
+  /** H104: responses to unauthenticated clients. */
   readonly strangers: MemoryBudget;
-  /** @internal What long answers hold beyond their slots. Nobody waits for it: they are streamed instead. */
-  readonly gathered: { bytes: number; readonly bytesMax: number };
-  /** @internal H150: of the answers that are kept for equal requests. */
-  readonly cachedBytesMax: number;
   /** @internal H104: the budgets that a caller draws on. Those above are the users'. */
-  readonly of: Readonly<Record<Standing, CallerBudgets>>;
+  readonly of: Readonly<Record<Standing, Readonly<Record<BudgetUse, MemoryBudget>>>>;
 }
 
-type CallerBudgets = Pick<Budgets, "requests" | "answers" | "events" | "lists">;
+/**
+ * - `feeds`: the pages of the registry that agents load.
+ * - `views`: one for each streamed list, with the memory of its smallest page.
+ * - `slots`, `lateSlots`: one for each page that is being read, in a list's first megabytes or later.
+ * - `spare`: nobody waits for it, because a response can do without.
+ */
+export type BudgetUse = "requests" | "answers" | "events" | "feeds" | ListUse;
+type ListUse = "lists" | "views" | "slots" | "lateSlots" | "spare";
 
 export function createBudgets(requestBytesMax: number, logger: Logger): Budgets {
   const budget = (of: string, bytesMax: number, options = {}): MemoryBudget =>
@@ -42,31 +51,43 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
     });
   const unread = (of: string, bytesMax: number, clientBytesMax = bytesMax / 2): MemoryBudget =>
     budget(of, bytesMax, { clientBytesMax, idleMsMax: 5_000 });
+  const onePool = (
+    of: string,
+    bytesMax: number,
+    clientBytesMax: number,
+    idleMsMax = 5_000,
+  ): MemoryBudget => budget(of, bytesMax, { clientBytesMax, idleMsMax, hasOnePool: true });
+  const spare = onePool("gathered lists", MEMORY.gathered, MEMORY.gathered, SPARE_IDLE_MS);
+  const ofLists = (
+    of: string,
+    bytes: number,
+    clientBytes: number,
+  ): Record<ListUse, MemoryBudget> => ({
+    lists: onePool(`pages of ${of}`, bytes / 2, clientBytes / 2),
+    views: onePool(of, bytes / 2, clientBytes / 2),
+    slots: onePool(`reads of ${of}`, bytes, Math.min(bytes / 2, clientBytes)),
+    lateSlots: onePool(`reads of ${of}`, bytes / 2, bytes / 4),
+    spare,
+  });
   const requestBytes =
     requestBytesMax === REQUEST_BYTES_MAX ? MEMORY.requests : 4 * requestBytesMax;
   const user = {
     requests: budget("large requests", requestBytes),
     answers: unread("large responses that clients have not read", MEMORY.answers),
     events: unread("events that clients have not read", MEMORY.events, CLIENT_EVENT_BYTES),
-    lists: unread("streamed lists", MEMORY.lists),
+    feeds: unread("pages that agents have not read", MEMORY.answers),
+    ...ofLists("streamed lists", MEMORY.lists, clientShareOf(MEMORY.lists)),
   };
-  const withoutCredential = (): CallerBudgets => ({
-    requests: budget("large requests without a credential", MEMORY.anonymous),
-    answers: unread("responses to callers without a credential", MEMORY.anonymous),
+  const { anonymous, anonymousLists } = MEMORY;
+  const withoutCredential = (): Budgets["of"]["user"] => ({
+    requests: budget("large requests without a credential", anonymous),
+    answers: unread("responses to callers without a credential", anonymous),
     events: unread("events for callers without a credential", MEMORY.events, CLIENT_EVENT_BYTES),
-    lists: unread(
-      "lists for callers without a credential",
-      MEMORY.anonymousLists,
-      MEMORY.anonymousLists / 4,
-    ),
+    feeds: user.feeds,
+    ...ofLists("lists for callers without a credential", anonymousLists, anonymousLists / 4),
   });
   const [guest, stranger] = [withoutCredential(), withoutCredential()];
-  for (const use of ["requests", "answers", "lists"] as const) guest[use].lender = user[use];
-  return {
-    ...user,
-    strangers: stranger.answers,
-    gathered: { bytes: 0, bytesMax: MEMORY.gathered },
-    cachedBytesMax: MEMORY.cachedAnswers,
-    of: { user, guest, stranger },
-  };
+  for (const use of ["requests", "answers", "lists", "views", "slots", "lateSlots"] as const)
+    guest[use].lender = user[use];
+  return { ...user, strangers: stranger.answers, of: { user, guest, stranger } };
 }

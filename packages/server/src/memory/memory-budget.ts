@@ -8,7 +8,9 @@ import { type Channel, type MemoryBudgetOptions, MemoryPool } from "./memory-poo
  * The first pool has a quarter of the limits. `take` and its companions use the second.
  */
 export class MemoryBudget {
-  readonly #bytesMax: number;
+  /** @internal */
+  readonly bytesMax: number;
+  readonly #hasOnePool: boolean;
   readonly #pools: readonly [small: MemoryPool, medium: MemoryPool, large: MemoryPool];
   readonly #known = new WeakSet<Channel>();
 
@@ -18,7 +20,8 @@ export class MemoryBudget {
   constructor(options: MemoryBudgetOptions) {
     const { bytesMax, clientBytesMax } = options;
     const small = { ...options, bytesMax: bytesMax / 4, clientBytesMax: clientBytesMax / 4 };
-    this.#bytesMax = bytesMax;
+    this.bytesMax = bytesMax;
+    this.#hasOnePool = options.hasOnePool === true;
     this.#pools = [new MemoryPool(small), new MemoryPool(options), new MemoryPool(options)];
   }
 
@@ -26,7 +29,8 @@ export class MemoryBudget {
   poolFor(socket: Channel, bytes: number): MemoryPool {
     const spare = this.lender?.poolFor(socket, bytes);
     if (spare?.canLend(socket, bytes) === true) return spare;
-    const share = bytes / this.#bytesMax;
+    if (this.#hasOnePool) return this.#pool(socket);
+    const share = bytes / this.bytesMax;
     return this.#pool(socket, share <= 1 / 256 ? 0 : share <= 1 / 4 ? 1 : 2);
   }
 

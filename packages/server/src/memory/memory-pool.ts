@@ -20,6 +20,8 @@ export interface MemoryBudgetOptions {
    * Default: never.
    */
   readonly idleMsMax?: number;
+  /** @internal Whether all sizes share one pool. */
+  readonly hasOnePool?: boolean;
   readonly logger: Logger;
   /** Monotonic. */
   readonly nowMs: () => number;

@@ -12,11 +12,31 @@ export class Reservation {
   #bytes = 0;
   #isUnread = false;
   #isClosed = false;
-  #endWait: (() => void) | undefined;
+  #endWait: ((isLate: boolean) => void) | undefined;
 
   constructor(budget: MemoryBudget, socket: Channel) {
     this.#budget = budget;
     this.#socket = socket;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get bytesMax(): number {
+    return this.#budget.bytesMax;
+  }
+
+  /** Adds `bytes` if they fit now. */
+  tryGrow(bytes: number): boolean {
+    const fits = this.#poolFor(bytes).hasRoom(this.#socket, bytes);
+    if (fits) this.#set(this.#bytes + bytes, this.#isUnread);
+    return fits;
+  }
+
+  /** Like `tryGrow`, but leaves half of each limit to those who can't do without. */
+  tryBorrow(bytes: number): boolean {
+    return this.#poolFor(bytes).canLend(this.#socket, bytes) && this.tryGrow(bytes);
   }
 
   /**
@@ -24,10 +44,7 @@ export class Reservation {
    * such requests could wait for each other.
    */
   tryHold(bytes: number): boolean {
-    if (this.#bytes > 0 || this.#isClosed) return true;
-    const hasRoom = this.#budget.poolFor(this.#socket, bytes).hasRoom(this.#socket, bytes);
-    if (hasRoom) this.resize(bytes);
-    return hasRoom;
+    return this.#bytes > 0 || this.#isClosed || this.tryGrow(bytes);
   }
 
   /**
@@ -39,8 +56,8 @@ export class Reservation {
   }
 
   /** Counts what the message really takes, whatever the limits say. */
-  resize(bytes: number): void {
-    this.#set(bytes, false);
+  resize(bytes: number, isUnread = false): void {
+    this.#set(bytes, isUnread);
   }
 
   /** Like `resize`, for a message that the client must now read, or lose its connection to a waiter. */
@@ -56,23 +73,39 @@ export class Reservation {
   close(): void {
     this.giveBack();
     this.#isClosed = true;
-    this.#endWait?.();
+    this.stopWaiting();
+  }
+
+  /** `hold` then resolves, with nothing reserved. */
+  stopWaiting(): void {
+    this.#endWait?.(false);
+  }
+
+  #poolFor(bytes: number): MemoryPool {
+    return (this.#bytes > 0 && this.#pool) || this.#budget.poolFor(this.#socket, bytes);
   }
 
   async #wait(bytes: number, timeoutMs: number | undefined): Promise<void> {
     const socket = this.#socket;
     const pool = this.#budget.poolFor(socket, bytes);
     let timer: NodeJS.Timeout | undefined;
-    await new Promise<void>((resolve) => {
-      if (socket.destroyed) return resolve();
-      const withdraw = pool.enqueue(socket, { bytes, grant: () => resolve(this.resize(bytes)) });
-      this.#endWait = () => resolve(withdraw());
-      if (timeoutMs !== undefined) timer = setTimeout(this.#endWait, timeoutMs);
+    const isLate = await new Promise<boolean>((resolve) => {
+      if (socket.destroyed) return resolve(false);
+      const grant = (): void => {
+        this.resize(bytes);
+        resolve(false);
+      };
+      const withdraw = pool.enqueue(socket, { bytes, grant });
+      this.#endWait = (isOver) => {
+        withdraw();
+        resolve(isOver);
+      };
+      if (timeoutMs !== undefined) timer = setTimeout(this.#endWait, Math.max(1, timeoutMs), true);
     });
     clearTimeout(timer);
     if (this.#isClosed || socket.destroyed)
       throw new CaucusError("aborted", "the client has gone", NOT_APPLIED);
-    if (this.#bytes === 0) throw CaucusError.overloaded(pool.refuse(socket, bytes), NOT_APPLIED);
+    if (isLate) throw CaucusError.overloaded(pool.refuse(socket, bytes), NOT_APPLIED);
   }
 
   #set(bytes: number, isUnread: boolean): void {

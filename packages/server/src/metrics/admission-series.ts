@@ -12,7 +12,11 @@ export function declareAdmissionSeries(
   const series = new Series(registry, "caucus_http");
   const all = Object.values(budgets.of);
   const requests = all.map((each) => each.requests);
-  const ofAnswers = all.flatMap(({ answers, events, lists }) => [answers, events, lists]);
+  const ofAnswers = [
+    budgets.of.user.spare,
+    budgets.of.user.feeds,
+    ...all.flatMap(({ answers, events, lists, views }) => [answers, events, lists, views]),
+  ];
   const total = (count: "bytes" | "waiting" | "refused" | "ended", among = ofAnswers): number =>
     among.reduce((sum, budget) => sum + budget[count], 0);
   series.gauge(
@@ -36,7 +40,7 @@ export function declareAdmissionSeries(
   series.gauge(
     "answer_bytes",
     "Memory used by large responses that clients have not read yet.",
-    () => total("bytes") + budgets.gathered.bytes,
+    () => total("bytes"),
   );
   series.counter(
     "answers_refused_total",

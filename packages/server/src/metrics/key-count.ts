@@ -18,11 +18,7 @@ export function keyCounter(service: Pick<KeyValues, "list">): () => Promise<Samp
   let counting: Promise<void> | undefined;
   async function count(): Promise<void> {
     const beganMs = performance.now();
-    const options = {
-      consistency: "local",
-      keysOnly: true,
-      count: { isWanted: () => true },
-    } as const;
+    const options = { consistency: "local", keysOnly: true, counts: true } as const;
     const listing = await service
       .list({ from: new Uint8Array(0), to: undefined }, 1, options)
       .catch(() => undefined);

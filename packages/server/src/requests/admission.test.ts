@@ -1,27 +1,32 @@
 import assert from "node:assert/strict";
-import type { Socket } from "node:net";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import type { NodeInspection } from "@caucus/node";
+import type { Caller, NodeInspection } from "@caucus/node";
+import { contextOf } from "../../test/contexts.ts";
 import { ClientCounts } from "../admission/call-slots.ts";
-import { Ticket } from "../admission/ticket.ts";
+import type { RouteReply } from "../http/exchange.ts";
 import { Server } from "../server.ts";
 import type { Applicant } from "./admission.ts";
 
 const service = { status: () => ({ state: "gossip-only" }) } as NodeInspection;
 
+const ignored = { header: () => ignored } as never as RouteReply;
+const secured = () => new Server({ service, security: {} as never });
+
 /** Has a request admitted, and notes the steps that it passes. */
-function apply(server: Server, remoteAddress: string, own: Partial<Applicant> = {}) {
-  const request = { isOpen: true, steps: [] as string[] };
+function apply(
+  server: Server,
+  wanted: Parameters<typeof contextOf>[1],
+  own: Partial<Applicant> = {},
+) {
+  const request = { context: contextOf(server, wanted), steps: [] as string[] };
   const note = (step: string): undefined => void request.steps.push(step);
   server.admission.admit({
-    ticket: new Ticket({ remoteAddress } as Socket, request),
-    isProbe: false,
-    rateLimit: undefined,
+    context: request.context,
     screen: () => note("guards") ?? true,
-    tellRate: () => note("rate"),
-    authenticate: async () => note("credential") ?? ("user" as const),
+    reply: { header: () => note("rate") ?? ignored },
+    authenticate: async () => note("credential") ?? ({} as Caller),
     takeSlot: () => note("slot"),
     serve: () => note("served"),
     refuse: (thrown) => note(CaucusError.from(thrown).code),
@@ -36,12 +41,15 @@ async function settle({ config }: Server): Promise<void> {
 }
 
 test("H28: a request passes guards, rate, credential and slot, until one refuses it or its client goes", async () => {
-  const server = new Server({ service });
+  const server = secured();
   const rateLimit = { max: 1, windowMs: 60_000 };
-  const gone = Object.assign(apply(server, "a"), { isOpen: false });
-  const others = [{ rateLimit }, { rateLimit }, { takeSlot: () => "full" }].map((own) =>
-    apply(server, "a", own),
-  );
+  const gone = apply(server, {});
+  gone.context.close();
+  const others = [
+    apply(server, { rateLimit }),
+    apply(server, { rateLimit }),
+    apply(server, {}, { takeSlot: () => "full" }),
+  ];
   await settle(server);
   assert.deepEqual(
     [gone, ...others].map(({ steps }) => steps.join(" ")),
@@ -54,14 +62,15 @@ test("H28: a request passes guards, rate, credential and slot, until one refuses
   );
 });
 
-test("H28: only so many calls wait for admission, and one address can't keep out the others", async () => {
-  const server = new Server({ service });
+test("H28: only so many calls wait for admission, and one address can't keep out the others, or its agent", async () => {
+  const server = secured();
   const backlog = new ClientCounts(8);
-  const calls = [..."aaaaaaaabc"].map((address) => apply(server, address, { backlog }));
+  const calls = [..."aaaaaaaabc"].map((address) => apply(server, { address }, { backlog }));
+  calls.push(apply(server, { address: "a", access: "registry:node" }, { backlog }));
   await settle(server);
   assert.deepEqual(
     calls.map(({ steps }) => steps.at(-1)),
-    [...Array(7).fill("served"), "overloaded", "served", "overloaded"],
+    [...Array(7).fill("served"), "overloaded", "served", "overloaded", "served"],
   );
   assert.equal(backlog.total, 0);
 });

@@ -1,30 +1,38 @@
 import { CaucusError } from "@caucus/base";
-import type { MemberApi, Standing } from "@caucus/node/internal";
+import type { Caller } from "@caucus/node";
+import {
+  type MemberApi,
+  type MemberCaller,
+  rightsOf,
+  type Standing,
+  standingOf,
+} from "@caucus/node/internal";
 import type { ClientCounts } from "../admission/call-slots.ts";
 import type { ProbeLane } from "../admission/probe-lane.ts";
-import type { RateLimit, RateLimiter, RateVerdict } from "../admission/rate-limiter.ts";
-import type { Ticket } from "../admission/ticket.ts";
+import type { RateLimiter } from "../admission/rate-limiter.ts";
 import type { Auditor } from "../audit/auditor.ts";
+import type { RequestContext } from "../context/request-context.ts";
+import { isAgentsOwn, isRated, isThrottled, type RouteKind } from "../context/route.ts";
+import type { RouteReply } from "../http/exchange.ts";
 import type { Exporter } from "../metrics/exporter.ts";
 import type { ServerConfig } from "../options.ts";
 import { type RequestEnd, RequestLog } from "./request-log.ts";
-import { type Pacer, Throttles } from "./throttles.ts";
+import { Throttles } from "./throttles.ts";
 import { Traffic } from "./traffic.ts";
 
 /** One request, with its protocol's part of each step of admission. A step refuses it by throwing. */
 export interface Applicant {
-  readonly ticket: Ticket;
-  readonly isProbe: boolean;
+  readonly context: RequestContext;
   /** Counts the calls of its port that wait for admission. HTTP/1 has at most one for each connection. */
   readonly backlog?: ClientCounts;
-  readonly rateLimit: RateLimit | undefined;
-  /** The checks that need no credential. Returns false if one of them has answered. */
+  /** The checks that need no credential. Returns false if one of them has responded. */
   screen(): boolean;
-  tellRate?(limit: RateLimit, verdict: RateVerdict): void;
-  /** Returns a promise only if it has to wait. */
-  authenticate(): Standing | Promise<Standing>;
-  /** H241: whether it keeps a lease alive or operates the cluster. Asked only if its caller is throttled. */
-  isNeverThrottled?(): boolean;
+  /** Its headers tell the client what it has left of its rate. */
+  readonly reply?: Pick<RouteReply, "header">;
+  /** Asked on a node with a secret, unless the route is public. Undefined if it needs no credential. */
+  authenticate(): Caller | undefined | Promise<Caller>;
+  /** For an agent, whose callers know nothing of their permissions. */
+  standing?(): Standing | Promise<Standing> | undefined;
   /** Returns the limit, in words, if there is no slot. */
   takeSlot(): string | undefined;
   serve(): void;
@@ -36,6 +44,7 @@ export interface Applicant {
 interface AdmissionParts {
   readonly config: ServerConfig;
   readonly member: MemberApi;
+  readonly anybody: Caller | undefined;
   readonly lane: ProbeLane;
   readonly rates: RateLimiter;
   readonly auditor: Auditor | undefined;
@@ -45,7 +54,7 @@ interface AdmissionParts {
 /** H28: the way of every request into a node, on HTTP, the relay and the etcd port, and its end. */
 export class Admission {
   readonly traffic: Traffic = new Traffic();
-  readonly throttles: Throttles;
+  readonly #throttles: Throttles;
   readonly #parts: AdmissionParts;
   readonly #log: RequestLog;
   #refused = 0;
@@ -53,7 +62,7 @@ export class Admission {
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
     this.#log = new RequestLog(parts.config);
-    this.throttles = new Throttles(() => parts.member.throttles());
+    this.#throttles = new Throttles(() => parts.member.throttles());
     if (parts.config.metrics) parts.config.metrics.traffic = (query) => this.traffic.report(query);
     const series = parts.metrics.series("caucus_http");
     series.counter(
@@ -70,127 +79,167 @@ export class Admission {
 
   /** Takes a request through its turn, guards, rate, credential, throttle and slot, and then lets it be served. */
   admit(applicant: Applicant): void {
-    const { backlog, isProbe, ticket } = applicant;
+    const { context } = applicant;
     const { config, lane } = this.#parts;
+    const backlog = backlogOf(applicant);
     const begin = (): void => this.#begin(applicant);
-    if (isProbe && lane.mayPass(ticket.connection)) config.slices.run("watching", begin);
-    else if (backlog?.isFull(ticket.client) === true) {
+    if (context.route.kind === "probe" && lane.mayPass(context.connection))
+      config.slices.run("watching", begin);
+    else if (backlog?.isFull(context.client) === true) {
       const limit = `${backlog.max} calls may wait for their turn, and one address seven eighths of them`;
-      this.#refuse(applicant, this.#overloaded(limit));
-    } else config.slices.start(ticket, begin);
-    if (ticket.stage !== "new") return;
-    ticket.stage = "queued";
-    backlog?.add(ticket.client, 1);
+      refuse(applicant, this.#overloaded(limit));
+    } else config.slices.start(context, begin);
+    if (context.stage !== "new") return;
+    context.stage = "queued";
+    backlog?.add(context.client, 1);
   }
 
-  /** Records a request in the metrics, the traffic, the audit log and the slow log. Only the first call counts. */
-  end(ticket: Ticket, end: RequestEnd): void {
-    if (ticket.isRecorded) return;
-    ticket.isRecorded = true;
-    const { audited, call, method, route, series, status } = end;
-    const nowMs = performance.now();
-    // A delay that an operator has asked for must not look like a slow member.
-    const totalMs = nowMs - ticket.arrivedMs - (ticket.throttledMs ?? 0);
-    if (!ticket.hasLeft)
-      this.traffic.count(
-        ticket,
-        end.isMeantToLast ? 0 : totalMs,
-        status >= 400 && status !== 404,
-        nowMs,
-      );
-    series.add(route, method, status, totalMs / 1_000);
-    if (call !== undefined && audited !== undefined) this.#parts.auditor?.ended(call, audited);
-    this.#log.ended(ticket, end, totalMs);
+  /**
+   * Counts a further message of a stream like a request of this kind. A refusal does not wait, so that the
+   * renewals behind it go on. Returns that of a throttle.
+   * @throws CaucusError `rate_limited` beyond the rate of its address or user
+   */
+  admitMessage(context: RequestContext, kind: RouteKind): CaucusError | undefined {
+    const { caller, connection, entrance } = context;
+    const limit = kind === "renewal" ? undefined : entrance.rateLimit;
+    const refusal = limit && this.#parts.rates.count(connection.remoteAddress, limit).refusal;
+    if (refusal !== undefined) throw refusal;
+    caller.countRequest();
+    const opens = kind === "stream" || kind === "wait";
+    return opens ? this.#throttles.judge(context.callerName) : undefined;
   }
 
-  /** Counts a request whose client has left before its answer. It has loaded the node all the same. */
-  left(ticket: Ticket, isMeantToLast: boolean): void {
-    if (ticket.isRecorded || ticket.hasLeft) return;
-    ticket.hasLeft = true;
-    const timeMs = performance.now() - ticket.arrivedMs - (ticket.throttledMs ?? 0);
-    this.traffic.count(ticket, isMeantToLast ? 0 : timeMs, !isMeantToLast);
-  }
-
-  #begin(applicant: Applicant): void {
-    const { rateLimit, ticket } = applicant;
-    const { config, rates } = this.#parts;
-    ticket.turnMs = Math.floor(config.slices.waitedMs);
-    try {
-      if (!ticket.isOpen || !applicant.screen()) {
-        this.#abandon(applicant);
-        return;
-      }
-      if (rateLimit !== undefined) {
-        const verdict = rates.count(ticket.connection.remoteAddress, rateLimit);
-        applicant.tellRate?.(rateLimit, verdict);
-        if (verdict.refusal !== undefined) throw verdict.refusal;
-      }
-      const standing = applicant.authenticate();
-      if (typeof standing === "string") this.#enter(applicant, standing);
-      else
-        standing
-          .then((found) => this.#enter(applicant, found))
-          .catch((thrown: unknown) => this.#refusePaced(applicant, thrown));
-    } catch (thrown) {
-      this.#refusePaced(applicant, thrown);
-    }
-  }
-
-  #enter(applicant: Applicant, standing: Standing): void {
-    // H94: whatever the request opened now would wait for a `close` that has come already.
-    if (!applicant.ticket.isOpen) {
-      this.#abandon(applicant);
+  /** H241: delays a request if its caller is throttled, once. `next` gets its refusal, if there is one. */
+  throttle(context: RequestContext, next: (refusal?: CaucusError) => void): void {
+    const isDue = context.throttledMs === undefined;
+    const pacer = isDue
+      ? this.#throttles.pacerOf(context.callerName, context.arrivedMs)
+      : undefined;
+    if (pacer === undefined) {
+      next();
       return;
     }
-    applicant.ticket.standing = standing;
-    const pacer = this.#pacerOf(applicant);
-    if (pacer !== undefined) {
-      this.#pace(applicant, pacer, (refusal) =>
-        refusal ? this.#refuse(applicant, refusal) : this.#enter(applicant, standing),
-      );
-      return;
-    }
-    const limit = applicant.takeSlot();
-    if (limit !== undefined) throw this.#overloaded(limit);
-    decide(applicant, "admitted");
-    applicant.serve();
-  }
-
-  #pacerOf(applicant: Applicant): Pacer | undefined {
-    const { isProbe, ticket } = applicant;
-    if (isProbe || ticket.throttledMs !== undefined) return undefined;
-    const pacer = this.throttles.pacerOf(ticket.caller, ticket.arrivedMs);
-    return pacer && applicant.isNeverThrottled?.() !== true ? pacer : undefined;
-  }
-
-  #pace(applicant: Applicant, pacer: Pacer, next: (refusal?: CaucusError) => void): void {
     const sinceMs = performance.now();
     pacer.pace((refusal) => {
-      applicant.ticket.throttledMs = performance.now() - sinceMs;
-      try {
-        next(refusal);
-      } catch (thrown) {
-        this.#refuse(applicant, thrown);
-      }
+      context.throttledMs = performance.now() - sinceMs;
+      next(refusal);
     });
   }
 
-  /** A caller that repeats what is refused anyway, such as a revoked token, can be slowed down too. */
-  #refusePaced(applicant: Applicant, thrown: unknown): void {
-    const pacer = this.#pacerOf(applicant);
-    // It keeps its own error, after which a client signs in again or asks another member.
-    if (pacer === undefined) this.#refuse(applicant, thrown);
-    else this.#pace(applicant, pacer, () => this.#refuse(applicant, thrown));
+  /** Counts a request as an open watch in `caucus top`, until it is closed. */
+  countAsWatch(context: RequestContext): void {
+    context.onClose(this.traffic.openWatch(context.callerName, context.key).close);
   }
 
-  #abandon(applicant: Applicant): void {
-    decide(applicant, "refused");
-    applicant.abandon?.();
+  /** Records a request in the metrics, the traffic, the audit log and the slow log. Only the first call counts. */
+  end(context: RequestContext, end: RequestEnd): void {
+    if (context.recorded === "all") return;
+    const { audited, method, route, series, status } = end;
+    const nowMs = performance.now();
+    // A delay that an operator has asked for must not look like a slow member.
+    const totalMs = nowMs - context.arrivedMs - (context.throttledMs ?? 0);
+    const isMeantToLast = context.isLasting || end.isDownload;
+    const isError = status >= 400 && status !== 404;
+    if (context.recorded === "nothing")
+      this.traffic.count(context, isMeantToLast ? 0 : totalMs, isError, nowMs);
+    context.recorded = "all";
+    series.add(route, method, status, totalMs / 1_000);
+    if (context.call && audited) this.#parts.auditor?.ended(context.call, audited);
+    this.#log.ended(context, end, totalMs, isMeantToLast);
   }
 
-  #refuse(applicant: Applicant, thrown: unknown): void {
-    decide(applicant, "refused");
-    applicant.refuse(thrown);
+  /** Counts a request whose client has left before its response. It has loaded the node all the same. */
+  left(context: RequestContext): void {
+    if (context.recorded !== "nothing") return;
+    context.recorded = "traffic";
+    const isMeantToLast = context.isLasting && context.stage !== "refused";
+    const timeMs = performance.now() - context.arrivedMs - (context.throttledMs ?? 0);
+    this.traffic.count(context, isMeantToLast ? 0 : timeMs, !isMeantToLast);
+  }
+
+  #begin(applicant: Applicant): void {
+    const { context } = applicant;
+    const { config, rates } = this.#parts;
+    const { rateLimit } = context.entrance;
+    context.turnMs = Math.floor(config.slices.waitedMs);
+    // A caller that repeats what is refused anyway, such as a revoked token, can be slowed down too. It
+    // keeps its own error, after which a client signs in again or asks another member.
+    const fail = (thrown: unknown): void => this.#paced(context, () => refuse(applicant, thrown));
+    try {
+      if (!context.isOpen || !applicant.screen()) {
+        abandon(applicant);
+        return;
+      }
+      if (rateLimit !== undefined && isRated(context.route)) {
+        const verdict = rates.count(context.connection.remoteAddress, rateLimit);
+        applicant.reply
+          ?.header("x-ratelimit-limit", rateLimit.max)
+          .header("x-ratelimit-remaining", verdict.remaining)
+          .header("x-ratelimit-reset", verdict.resetSeconds);
+        if (verdict.refusal !== undefined) throw verdict.refusal;
+      }
+      const standing = this.#identify(applicant);
+      const enter = (found: Standing): void => {
+        context.standing = found;
+        this.#paced(context, (refusal) => this.#enter(applicant, refusal));
+      };
+      if (typeof standing === "string") enter(standing);
+      else standing.then(enter, fail);
+    } catch (thrown) {
+      fail(thrown);
+    }
+  }
+
+  #identify(applicant: Applicant): Standing | Promise<Standing> {
+    const { context } = applicant;
+    const { anybody } = this.#parts;
+    const accept = (caller: Caller | undefined): Standing | Promise<Standing> => {
+      if (caller !== undefined) context.caller = caller as MemberCaller;
+      if (anybody !== undefined) return "user";
+      return applicant.standing?.() ?? (caller ? standingOf(rightsOf(caller)) : "stranger");
+    };
+    if (anybody === undefined && context.route.access === "public") return "stranger";
+    const caller = anybody ?? applicant.authenticate();
+    return caller instanceof Promise ? caller.then(accept) : accept(caller);
+  }
+
+  #paced(context: RequestContext, next: (refusal?: CaucusError) => void): void {
+    if (isThrottled(context.route) && context.isOpen) this.throttle(context, next);
+    else next();
+  }
+
+  #enter(applicant: Applicant, refusal: CaucusError | undefined): void {
+    const { context } = applicant;
+    // H94: whatever the request opened now would wait for a `close` that has come already.
+    if (!context.isOpen) {
+      abandon(applicant);
+      return;
+    }
+    try {
+      if (refusal !== undefined) throw refusal;
+      const limit = applicant.takeSlot();
+      if (limit !== undefined) throw this.#overloaded(limit);
+      if (context.isLasting) this.#follow(context);
+      decide(applicant, "admitted");
+      applicant.serve();
+    } catch (thrown) {
+      refuse(applicant, thrown);
+    }
+  }
+
+  /** A wait checks its permissions again when it ends, and may be a write. */
+  #follow(context: RequestContext): void {
+    context.endWithConnection();
+    if (context.isWaiting) this.countAsWatch(context);
+    else if (context.call !== undefined) {
+      try {
+        context.endWithout(context.call.required, true);
+      } catch (thrown) {
+        // A browser does not show its page the response to a failed handshake.
+        if (!context.transport.carriesMessages) throw thrown;
+        context.end(CaucusError.from(thrown));
+      }
+    }
   }
 
   #overloaded(limit: string): CaucusError {
@@ -199,7 +248,22 @@ export class Admission {
   }
 }
 
-function decide({ backlog, ticket }: Applicant, stage: "admitted" | "refused"): void {
-  if (ticket.stage === "queued") backlog?.add(ticket.client, -1);
-  ticket.stage = stage;
+function backlogOf({ backlog, context }: Applicant): ClientCounts | undefined {
+  return isAgentsOwn(context.route) ? undefined : backlog;
+}
+
+function abandon(applicant: Applicant): void {
+  decide(applicant, "refused");
+  applicant.abandon?.();
+}
+
+function refuse(applicant: Applicant, thrown: unknown): void {
+  decide(applicant, "refused");
+  applicant.refuse(thrown);
+}
+
+function decide(applicant: Applicant, stage: "admitted" | "refused"): void {
+  const { context } = applicant;
+  if (context.stage === "queued") backlogOf(applicant)?.add(context.client, -1);
+  context.stage = stage;
 }

@@ -1,10 +1,9 @@
 import { type LogFields, TokenBucket } from "@caucus/base";
 import { UNFINISHED } from "@caucus/node";
 import { rightsOf } from "@caucus/node/internal";
-import type { Call } from "../admission/call.ts";
 import { clientAddress } from "../admission/client-network.ts";
-import type { Ticket } from "../admission/ticket.ts";
 import type { CallEnd } from "../audit/auditor.ts";
+import type { RequestContext } from "../context/request-context.ts";
 import type { AnswerSeries } from "../metrics/answer-series.ts";
 import type { ServerConfig } from "../options.ts";
 
@@ -15,10 +14,9 @@ export interface RequestEnd {
   readonly method: string;
   /** As HTTP would say it. */
   readonly status: number;
-  readonly call: Call | undefined;
   readonly audited: CallEnd | undefined;
-  /** Waits and streams last as long as their clients like, so they are never slow. */
-  readonly isMeantToLast: boolean;
+  /** Like a wait or a stream, a download lasts as long as its client likes, so it is never slow. */
+  readonly isDownload: boolean;
   readonly trace?: LogFields | undefined;
 }
 
@@ -46,42 +44,45 @@ export class RequestLog {
     return this.#slow;
   }
 
-  ended(ticket: Ticket, end: RequestEnd, totalMs: number): void {
+  ended(context: RequestContext, end: RequestEnd, totalMs: number, isMeantToLast: boolean): void {
     const { logger, slowRequestMs = SLOW_MS_DEFAULT } = this.#config;
-    if (totalMs >= slowRequestMs && !end.isMeantToLast) {
+    if (totalMs >= slowRequestMs && !isMeantToLast) {
       this.#slow += 1;
       if (!this.#lines.spendIfCovered(1)) {
         this.#omitted += 1;
         return;
       }
       const omitted = this.#omitted || undefined;
-      logger.warn("slow request", { ...this.#describe(ticket, end, totalMs), omitted });
+      logger.warn("slow request", { ...this.#describe(context, end, totalMs), omitted });
       this.#omitted = 0;
     } else if (end.trace !== undefined) {
-      logger.debug("request", this.#describe(ticket, end, totalMs));
+      logger.debug("request", this.#describe(context, end, totalMs));
     }
   }
 
   #describe(
-    ticket: Ticket,
-    { call, method, route, status, trace }: RequestEnd,
+    context: RequestContext,
+    { method, route, status, trace }: RequestEnd,
     totalMs: number,
   ): LogFields {
-    const stages = Object.entries(this.#stages(ticket, totalMs));
+    const stages = Object.entries(this.#stages(context, totalMs));
     const otherMs = stages.reduce((leftMs, [, stageMs]) => leftMs - stageMs, totalMs);
     const times = [["totalMs", totalMs] as const, ...stages, ["otherMs", otherMs] as const];
-    const user = rightsOf(call?.caller).permissions?.user;
+    const user = rightsOf(context.call?.caller).permissions?.user;
     return {
       route: `${method} ${route}`,
       status,
-      client: clientAddress(ticket.connection.remoteAddress),
+      client: clientAddress(context.connection.remoteAddress),
       ...(user === undefined ? {} : { user }),
       ...Object.fromEntries(times.map(([name, timeMs]) => [name, Math.max(0, Math.round(timeMs))])),
       ...trace,
     };
   }
 
-  #stages({ confirmMs, logIndex, turnMs }: Ticket, totalMs: number): Record<string, number> {
+  #stages(
+    { confirmMs, logIndex, turnMs }: RequestContext,
+    totalMs: number,
+  ): Record<string, number> {
     if (logIndex === 0) {
       return { queueMs: turnMs, quorumMs: confirmMs === UNFINISHED ? totalMs - turnMs : confirmMs };
     }

@@ -1,13 +1,6 @@
 import { CaucusError } from "@caucus/base";
 import type { Throttle } from "@caucus/kv/internal";
 
-/** Calls that take one of these are never throttled: operators undo a throttle, and agents stay present. */
-export const UNTHROTTLED_RIGHTS: ReadonlySet<string | undefined> = new Set([
-  "cluster:operate",
-  "auth:manage",
-  "registry:node",
-]);
-
 /** How old the copy of the replicated list may be. */
 const REFRESH_MS = 250;
 /** A caller can save up the calls of this time. */

@@ -1,15 +1,13 @@
 import assert from "node:assert/strict";
-import type { Socket } from "node:net";
 import { test } from "node:test";
-import { Ticket } from "../admission/ticket.ts";
+import { contextOf, newServer } from "../../test/contexts.ts";
 import { HeavyHitters } from "./heavy-hitters.ts";
 import { Traffic } from "./traffic.ts";
 
-function ticketOf(remoteAddress: string, key?: Ticket["key"], sentBytes = 0): Ticket {
-  return Object.assign(new Ticket({ remoteAddress } as Socket, { isOpen: true }), {
-    key,
-    sentBytes,
-  });
+const server = newServer();
+
+function requestOf(address: string, key?: unknown, sentBytes = 0) {
+  return Object.assign(contextOf(server, { address }), { key, sentBytes });
 }
 
 test("H240: a million names neither grow the table nor hide a heavy one that comes late", () => {
@@ -27,9 +25,9 @@ test("H240: a million names neither grow the table nor hide a heavy one that com
 
 test("H240: many folders hide neither their parent nor one large answer", () => {
   const traffic = new Traffic(0);
-  traffic.count(ticketOf("10.0.0.1", "big/list/", 80e6), 0, false, 0);
+  traffic.count(requestOf("10.0.0.1", "big/list/", 80e6), 0, false, 0);
   for (let at = 0; at < 10_000; at++)
-    traffic.count(ticketOf("10.0.0.2", `jobs/${at}/state`), 0, false, 0);
+    traffic.count(requestOf("10.0.0.2", `jobs/${at}/state`), 0, false, 0);
   const [parent] = traffic.report({ depth: 1, sort: "calls" }, 1_000).prefixes;
   assert.deepEqual([parent?.name, parent?.calls], ["jobs/", 10_000]);
   assert.equal(traffic.report({ depth: 2, sort: "sent" }, 1_000).prefixes[0]?.name, "big/list/");
@@ -39,7 +37,7 @@ test("a report has the rates of two periods, and watches for as long as they are
   const traffic = new Traffic(0);
   const total = (nowMs: number) => traffic.report({ depth: 1, sort: "calls" }, nowMs).total;
   const watch = traffic.openWatch("root", "a/");
-  traffic.count(ticketOf("10.0.0.1", "a/b", 160), 32, true, 9_000);
+  traffic.count(requestOf("10.0.0.1", "a/b", 160), 32, true, 9_000);
   assert.deepEqual(total(16_000), {
     name: "",
     calls: 1 / 16,
@@ -50,7 +48,7 @@ test("a report has the rates of two periods, and watches for as long as they are
     watches: 1,
   });
   assert.deepEqual([total(20_000).calls, total(20_000).watches], [0, 1]);
-  traffic.count(ticketOf("10.0.0.1"), 0, false, 21_000);
+  traffic.count(requestOf("10.0.0.1"), 0, false, 21_000);
   watch.close();
   assert.deepEqual(traffic.report({ depth: 1, sort: "calls" }, 45_000).callers, []);
 });
@@ -63,7 +61,7 @@ test("callers and prefixes have one spelling, and a prefix is always the true be
     ["10.0.0.1", `${"x".repeat(200)}/b`, "address:10.0.0.1", ""],
   ] as const) {
     const traffic = new Traffic();
-    traffic.count(ticketOf(address, key), 0, false);
+    traffic.count(requestOf(address, key), 0, false);
     const { callers, prefixes } = traffic.report({ depth: 2, sort: "calls" });
     assert.deepEqual([callers[0]?.name, prefixes[0]?.name], names);
   }

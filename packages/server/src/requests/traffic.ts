@@ -7,7 +7,7 @@ import {
   type TrafficReport,
   type TrafficRow,
 } from "@caucus/node/internal";
-import type { Ticket } from "../admission/ticket.ts";
+import type { RequestContext } from "../context/request-context.ts";
 import type { WatchMeter } from "../streams/watch-stream.ts";
 import { emptyRow, HeavyHitters, mergeRows, sumOfRows } from "./heavy-hitters.ts";
 
@@ -43,10 +43,15 @@ export class Traffic {
     this.#startedMs = this.#currentSinceMs = nowMs;
   }
 
-  /** Counts a call, or one message of a stream, with the bytes that its ticket has gathered since the last one. */
-  count(ticket: Ticket, timeMs: number, isError: boolean, nowMs: number = performance.now()): void {
-    const { caller, key, receivedBytes: received, sentBytes: sent } = ticket;
-    ticket.receivedBytes = ticket.sentBytes = 0;
+  /** Counts a call, or one message of a stream, with the bytes that it has gathered since the last one. */
+  count(
+    context: RequestContext,
+    timeMs: number,
+    isError: boolean,
+    nowMs: number = performance.now(),
+  ): void {
+    const { callerName: caller, key, receivedBytes: received, sentBytes: sent } = context;
+    context.receivedBytes = context.sentBytes = 0;
     this.#add(
       namesOf(caller, key),
       { calls: 1, received, sent, time: timeMs, errors: Number(isError) },
@@ -55,7 +60,7 @@ export class Traffic {
   }
 
   /** Counts a watch or a blocking query as open. Call `close` exactly once. */
-  openWatch(caller: string, key: Ticket["key"]): WatchMeter {
+  openWatch(caller: string, key: unknown): WatchMeter {
     const names = namesOf(caller, key);
     this.#countWatch(names, 1);
     return {
@@ -124,9 +129,10 @@ function addUse(row: TrafficRow, use: Use): void {
   row.errors += use.errors;
 }
 
-function namesOf(caller: string, key: Ticket["key"]): Names {
+function namesOf(caller: string, key: unknown): Names {
   const names = [caller];
-  if (key === undefined || key.length > KEY_LENGTH_MAX) return names;
+  if (!(typeof key === "string" || key instanceof Uint8Array) || key.length > KEY_LENGTH_MAX)
+    return names;
   const text = keyText(key);
   for (let prefix = "", isLast = false; names.length <= TRAFFIC_DEPTH_MAX; names.push(prefix)) {
     const end: number = isLast ? prefix.length : folderEnd(text, prefix.length);

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { Semaphore } from "@caucus/base/internal";
 import type { MemoryBudget } from "../memory/memory-budget.ts";
 import { Reservation } from "../memory/reservation.ts";
 
@@ -14,18 +15,14 @@ export interface WaitingWatch {
  * client that does not read costs the memory of one message.
  */
 export class LargeMessages {
-  readonly #connection: Socket;
-  readonly #budget: MemoryBudget;
-  /** In the order of their turns. */
-  readonly #waiting = new Set<WaitingWatch>();
-  #isSending = false;
-  /** For the message that is being sent, or else for that of the first watch. */
-  #room: Reservation | undefined;
-  #lacksRoom = false;
+  readonly #turn = new Semaphore<WaitingWatch>(1);
+  /** For the message that is being sent, or else for that of the watch whose turn it is. */
+  readonly #reservation: Reservation;
+  #sender: WaitingWatch | undefined;
+  #lacksMemory = false;
 
   constructor(connection: Socket, budget: MemoryBudget) {
-    this.#connection = connection;
-    this.#budget = budget;
+    this.#reservation = new Reservation(budget, connection);
   }
 
   /**
@@ -33,50 +30,35 @@ export class LargeMessages {
    * and keeps its place until then.
    */
   begin(watch: WaitingWatch, bytes: number): boolean {
-    this.#waiting.add(watch);
-    const [first] = this.#waiting;
-    if (this.#isSending || this.#lacksRoom || first !== watch) return false;
-    this.#room ??= new Reservation(this.#budget, this.#connection);
-    const room = this.#room;
-    const held = room.hold(bytes);
-    if (held !== undefined) {
-      this.#lacksRoom = true;
-      const goOn = (): void => {
-        if (room !== this.#room) return;
-        this.#lacksRoom = false;
-        this.#callNext();
-      };
-      held.then(goOn, goOn);
-      return false;
-    }
-    room.send(bytes);
-    this.#waiting.delete(watch);
-    this.#isSending = true;
+    const hasTurn = this.#turn.acquire(watch, () => watch.resume());
+    if (!hasTurn || this.#sender !== undefined || this.#lacksMemory) return false;
+    const held = this.#reservation.hold(bytes);
+    const goOn = (): void => {
+      this.#lacksMemory = false;
+      for (const next of [...this.#turn.holders()]) next.resume();
+    };
+    held?.then(goOn, goOn);
+    this.#lacksMemory = held !== undefined;
+    if (this.#lacksMemory) return false;
+    this.#reservation.send(bytes);
+    this.#sender = watch;
     return true;
   }
 
   /** Call when the connection has taken the message. */
   end(_bytes?: number): void {
-    this.#room?.giveBack();
-    this.#isSending = false;
-    this.#callNext();
+    const sender = this.#sender;
+    this.#sender = undefined;
+    if (sender !== undefined) this.leave(sender);
   }
 
   /** Call when `watch` has no large message to send any more. */
   leave(watch: WaitingWatch): void {
-    if (!this.#waiting.has(watch)) return;
-    const [first] = this.#waiting;
-    if (first === watch && !this.#isSending) {
-      this.#room?.close();
-      this.#room = undefined;
-      this.#lacksRoom = false;
+    if (watch === this.#sender) return;
+    if (this.#turn.has(watch)) {
+      this.#reservation.stopWaiting();
+      this.#reservation.giveBack();
     }
-    this.#waiting.delete(watch);
-    this.#callNext();
-  }
-
-  #callNext(): void {
-    const [next] = this.#waiting;
-    if (!this.#isSending) next?.resume();
+    this.#turn.release(watch);
   }
 }

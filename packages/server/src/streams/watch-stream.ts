@@ -7,7 +7,7 @@ import type {
   WatchRequest,
   WatchSink,
 } from "@caucus/node";
-import type { Ticket } from "../admission/ticket.ts";
+import type { RequestContext } from "../context/request-context.ts";
 import type { LargeMessages } from "./large-messages.ts";
 
 /** Up to this size, messages are not counted: the number of watches already bounds their total. */
@@ -16,7 +16,7 @@ export const SMALL_MESSAGE_BYTES: number = 16 * 1_024;
 /** How a protocol brings the messages of one watch to its client. */
 export interface WatchOutlet {
   /** @internal Names the caller in `caucus top`. */
-  readonly ticket?: Ticket;
+  readonly context?: RequestContext;
   /** Watches with the same one take turns with large messages. Default: their socket. */
   readonly channel?: object;
   /** Whether it can't take `message` now. It then calls `resume` when it can. Default: never. */

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { EventEmitter, once } from "node:events";
+import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { TimeSlices } from "@caucus/node";
+import { contextOf, newServer } from "../../test/contexts.ts";
 import { type LeaderNeed, Waits } from "./waits.ts";
 
 function member(t: TestContext) {
@@ -19,9 +20,13 @@ function member(t: TestContext) {
   return {
     status,
     wait(name: string, need: LeaderNeed, headers = {}) {
-      const setHeader = (_name: string, leftMs: number) =>
+      const header = (_name: string, leftMs: number) =>
         ended.push(`for ${Math.round(leftMs / 1_000)} s`);
-      const answer = Object.assign(new EventEmitter(), { req: { headers }, setHeader }) as never;
+      const answer = {
+        request: { headers, context: contextOf(newServer()) },
+        raw: {},
+        header,
+      } as never;
       waits
         .run(
           answer,

@@ -2,8 +2,7 @@ import { CaucusError } from "@caucus/base";
 import { TickBudget } from "@caucus/base/internal";
 import type { ReadOptions } from "@caucus/node";
 import { ASKS_OTHERS_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
-import { drainOf } from "../admission/certificate-drain.ts";
-import type { OpenAnswer } from "../http/exchange.ts";
+import type { RouteReply } from "../http/exchange.ts";
 import type { ServerConfig } from "../options.ts";
 import { LeaderContact } from "./leader-contact.ts";
 import { Sights } from "./sights.ts";
@@ -40,20 +39,18 @@ export class Waits {
    * write overtakes the crowd that the last one has woken. The limits on waits bound this queue.
    */
   readonly crowd: TickBudget;
-  readonly #stopping: AbortSignal;
   readonly #sights: Sights;
-  /** A signal would search the list of its listeners for each that comes or goes. */
-  readonly #ends = new Map<() => void, WaitRules>();
+  /** What ends each wait that follows the registry. */
+  readonly #ofRegistry = new Set<() => void>();
   readonly #needingLeader = new Set<(leaderlessMs: number) => void>();
-  /** A handler runs a second time if its answer had no room. */
-  readonly #waited = new WeakSet<OpenAnswer>();
+  /** A handler runs a second time if there was no memory for its response. */
+  readonly #waited = new WeakSet<RouteReply>();
 
   constructor({ config, stopping }: Host) {
     this.contact = new LeaderContact(config.service, config.cutOffMs ?? CUT_OFF_MS, stopping);
     this.crowd = new TickBudget(CROWD_GROUP_SIZE, (begin) =>
       setImmediate(() => config.slices.run("ordinary", () => begin())),
     );
-    this.#stopping = stopping;
     this.#sights = new Sights(
       () => config.access?.auth.version ?? config.registry?.rightsVersion?.(),
     );
@@ -63,12 +60,9 @@ export class Waits {
       for (const judge of this.#needingLeader) judge(leaderlessMs);
     });
     const unsubscribe = config.registry?.registry.subscribe(({ isReload }) => {
-      if (isReload) for (const [end, rules] of this.#ends) if (rules.followsRegistry) end();
+      if (isReload) for (const end of this.#ofRegistry) end();
     });
-    stopping.addEventListener("abort", () => {
-      unsubscribe?.();
-      for (const end of this.#ends.keys()) end();
-    });
+    stopping.addEventListener("abort", () => unsubscribe?.());
   }
 
   /**
@@ -76,22 +70,23 @@ export class Waits {
    * itself, and rejects like {@link whileLed}. A request waits only once.
    */
   async run(
-    answer: OpenAnswer,
+    reply: RouteReply,
     rules: WaitRules,
     wait: (signal: AbortSignal) => Promise<void>,
   ): Promise<boolean> {
-    if (this.#waited.has(answer)) return true;
-    this.#waited.add(answer);
+    if (this.#waited.has(reply)) return true;
+    this.#waited.add(reply);
     const ended = new AbortController();
     const end = (): void => ended.abort("ended");
     const timer = setTimeout(end, rules.waitMs);
-    this.#ends.set(end, rules);
-    answer.once("close", end);
-    if (this.#stopping.aborted || answer.destroyed) end();
-    const forget = drainOf((answer.req as { readonly socket?: object }).socket)?.on("end", end);
+    const { context } = reply.request;
+    if (rules.followsRegistry) this.#ofRegistry.add(end);
+    context.endWithConnection();
+    context.onEnd(end);
+    context.onClose(end);
     const unfollow = rules.sight && this.#sights.follow(rules.sight, () => ended.abort(NEW_SIGHT));
     try {
-      await this.whileLed(answer, rules, () => wait(ended.signal));
+      await this.whileLed(reply, rules, () => wait(ended.signal));
       return !ended.signal.aborted || ended.signal.reason === NEW_SIGHT;
     } catch (thrown) {
       end();
@@ -99,9 +94,7 @@ export class Waits {
     } finally {
       clearTimeout(timer);
       unfollow?.();
-      forget?.();
-      this.#ends.delete(end);
-      answer.off("close", end);
+      this.#ofRegistry.delete(end);
       await new Promise<void>((goOn) => this.crowd.run(goOn));
     }
   }
@@ -111,12 +104,12 @@ export class Waits {
    * `work` to end by itself. An agent is told as soon as the member is cut off.
    */
   whileLed<Result>(
-    answer: OpenAnswer | undefined,
+    reply: RouteReply | undefined,
     { consistency, leaderlessMsMax = 0, maxStaleMs }: LeaderNeed,
     work: () => Promise<Result>,
   ): Promise<Result> {
     if (consistency === "local" && maxStaleMs === undefined) return work();
-    const isOfAgent = answer?.req.headers[ASKS_OTHERS_HEADER] !== undefined;
+    const isOfAgent = reply?.request.headers[ASKS_OTHERS_HEADER] !== undefined;
     const limitMs = Math.max(
       this.contact.cutOffMs,
       maxStaleMs ?? 0,
@@ -127,7 +120,7 @@ export class Waits {
         if (leaderlessMs < limitMs) return;
         this.#needingLeader.delete(judge);
         const leftMs = Math.max(0, Math.round(leaderlessMsMax - leaderlessMs));
-        if (isOfAgent && !answer.headersSent) answer.setHeader(RETRY_FOR_HEADER, leftMs);
+        if (isOfAgent && !reply.raw.headersSent) reply.header(RETRY_FOR_HEADER, leftMs);
         const message = `this member has had no leader for ${Math.round(leaderlessMs)} ms; ask another one`;
         reject(new CaucusError("no_leader", message));
       };

@@ -47,7 +47,7 @@ export const HTTP_SCHEMA: OptionSchema<HttpFlags> = {
     max: 1_000_000_000,
     unit: "requests",
     defaultText: "no limit",
-    doc: "The most requests that one client (an IPv4 address or an IPv6 /64 network) can send per window; more get 429. Requests for health and metrics don't count.",
+    doc: "The most requests that one client (an IPv4 address or an IPv6 /64 network) can send per window; more get 429. Requests for health and metrics, and agents' own calls, don't count.",
   },
   rateLimitWindowMs: {
     type: "integer",

@@ -16,7 +16,7 @@ export const NEEDS_SECRET =
 
 /** The options of a call below `auth/` that changes something. */
 export function changing(path: string): MethodOptions<unknown> {
-  return { paths: [`auth/${path}`], access: "auth:manage", isWrite: true };
+  return { paths: [`auth/${path}`], access: "auth:manage", kind: "plain", isWrite: true };
 }
 
 /** All its names are etcd's. It throws Status. */

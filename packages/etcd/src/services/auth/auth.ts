@@ -1,7 +1,7 @@
 /** The calls of the Auth service that concern signing in, and whether authentication is on. */
 import { CaucusError } from "@caucus/base";
 import { Call } from "@caucus/server";
-import { type Method, unary } from "../../calls/method.ts";
+import { type Method, plain, unary } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";
 import { Auth } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
@@ -13,11 +13,12 @@ export function authMethods({ config, member, server }: ServiceParts): Method[] 
   return [
     unary(
       authenticate,
-      { paths: ["auth/authenticate"], access },
-      async ({ name, password }, { exchange }) => {
+      // A client may have to sign in before it can renew a lease.
+      { paths: ["auth/authenticate"], access, kind: "renewal" },
+      async ({ name, password }, { context }) => {
         if (server.passwords === undefined) throw etcdError("authentication is not enabled");
         const describe = (): { action: string } => ({ action: "etcd Auth/Authenticate" });
-        const { socket } = exchange;
+        const socket = context.connection;
         const call = new Call({ socket, bearer: password, access: "credential", describe });
         try {
           // A token names its user itself. The client gets it back to send it along.
@@ -25,8 +26,7 @@ export function authMethods({ config, member, server }: ServiceParts): Method[] 
             await server.authenticate(call);
             return { header: member.header(), token: password };
           }
-          const isWanted = (): boolean => exchange.isOpen;
-          const request = { name, password, ttlMs: config.authTokenTtlMs, isWanted };
+          const request = { name, password, ttlMs: config.authTokenTtlMs, context };
           const { token } = await server.passwords.signIn(call, request);
           return { header: member.header(), token };
         } catch (thrown) {
@@ -35,12 +35,12 @@ export function authMethods({ config, member, server }: ServiceParts): Method[] 
         }
       },
     ),
-    unary(authStatus, { paths: ["auth/status"], access }, async () => ({
+    unary(authStatus, plain(access, "auth/status"), async () => ({
       header: member.header(0),
       enabled: server.anybody === undefined,
       authRevision: BigInt(server.config.access?.auth.version ?? 0),
     })),
-    unary(authEnable, { paths: ["auth/enable"], access: "auth:manage" }, async () => {
+    unary(authEnable, plain("auth:manage", "auth/enable"), async () => {
       const { mode } = server.config.security ?? {};
       if (mode === "required") return { header: member.header() };
       throw new Status(
@@ -50,7 +50,7 @@ export function authMethods({ config, member, server }: ServiceParts): Method[] 
           : "caucus: this member also serves clients without a credential; restart all members without --security-mode mixed",
       );
     }),
-    unary(authDisable, { paths: ["auth/disable"], access: "auth:manage" }, async () => {
+    unary(authDisable, plain("auth:manage", "auth/disable"), async () => {
       if (server.anybody !== undefined) return { header: member.header() };
       const message = "caucus: authentication is on for as long as the members have --secret-file";
       throw new Status("failedPrecondition", message);

@@ -1,6 +1,6 @@
 /** E12: the calls of the Auth service on roles. */
 import { limitsBy, OPERATIONS_MAX, type RoleRecord } from "@caucus/kv";
-import { type Method, unary } from "../../calls/method.ts";
+import { type Method, plain, unary } from "../../calls/method.ts";
 import { etcdError } from "../../calls/status.ts";
 import { Auth } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
@@ -20,13 +20,13 @@ export function roleMethods(parts: ServiceParts): Method[] {
 function readingMethods(tables: AuthTables): Method[] {
   const { roleGet, roleList } = Auth.method;
   return [
-    unary(roleGet, { paths: ["auth/role/get"], access: "credential" }, async ({ role }, call) => {
+    unary(roleGet, plain("credential", "auth/role/get"), async ({ role }, call) => {
       const header = await tables.beforeReading(call, ({ roles }) =>
         roles.includes(ourRoleName(role)),
       );
       return { header, perm: permissionsIn(tables.role(role).grants) };
     }),
-    unary(roleList, { paths: ["auth/role/list"], access: "credential" }, async (_none, call) => {
+    unary(roleList, plain("credential", "auth/role/list"), async (_none, call) => {
       const header = await tables.beforeReading(call);
       const stored = tables.all("role").map(({ name }) => etcdRoleName(name));
       return { header, roles: tables.isOff ? [] : [ROOT, ...stored].sort() };

@@ -1,6 +1,6 @@
 /** E12: the calls of the Auth service on users. */
 import { type RecordIn, USER_PREFIXES } from "@caucus/kv";
-import { type CallContext, type Method, unary } from "../../calls/method.ts";
+import { type CallContext, type Method, plain, unary } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";
 import { Auth } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
@@ -15,12 +15,12 @@ export function userMethods(parts: ServiceParts): Method[] {
 function readingMethods(tables: AuthTables): Method[] {
   const { userGet, userList } = Auth.method;
   return [
-    unary(userGet, { paths: ["auth/user/get"], access: "credential" }, async ({ name }, call) => {
+    unary(userGet, plain("credential", "auth/user/get"), async ({ name }, call) => {
       const own = [tables.ourUserName(name), USER_PREFIXES.certificate + name];
       const header = await tables.beforeReading(call, ({ user }) => own.includes(user));
       return { header, roles: tables.user(name).roles.map(etcdRoleName).sort() };
     }),
-    unary(userList, { paths: ["auth/user/list"], access: "credential" }, async (_none, call) => {
+    unary(userList, plain("credential", "auth/user/list"), async (_none, call) => {
       const header = await tables.beforeReading(call);
       return { header, users: tables.userNames() };
     }),

@@ -10,9 +10,16 @@ import {
   type Txn,
 } from "@caucus/kv";
 import { deleteKeys, putKey } from "@caucus/node";
-import { type CallContext, type Method, unary } from "../../calls/method.ts";
+import {
+  type CallContext,
+  type Method,
+  namedKey,
+  plain,
+  unary,
+  write,
+} from "../../calls/method.ts";
 import { etcdError } from "../../calls/status.ts";
-import { type CompactionRequest, KV } from "../../generated/rpc_pb.ts";
+import { type CompactionRequest, KV, type TxnRequest } from "../../generated/rpc_pb.ts";
 import { keyValueOf, numberOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { RangeReader } from "./range-reader.ts";
@@ -23,16 +30,12 @@ const SWEEP_LOOK_MS = 50;
 export function kvMethods(parts: ServiceParts): Method[] {
   const { config, member } = parts;
   const ranges = new RangeReader(parts);
-  const access = "credential";
-  const write = (path: string) => ({ paths: [`kv/${path}`], access, isWrite: true }) as const;
+  const read = (...paths: string[]) => ({ ...plain("credential", ...paths), keyOf: namedKey });
+  const change = (path: string) => ({ ...write(path), keyOf: namedKey });
   return [
-    unary(KV.method.range, { paths: ["kv/range"], access }, (request, call) =>
-      ranges.read(request, call),
-    ),
-    unary(KV.method.rangeStream, { paths: [], access, isFinite: true }, (request, call) =>
-      ranges.stream(request, call),
-    ),
-    unary(KV.method.put, write("put"), async (request, call) => {
+    unary(KV.method.range, read("kv/range"), (request, call) => ranges.read(request, call)),
+    unary(KV.method.rangeStream, read(), (request, call) => ranges.stream(request, call)),
+    unary(KV.method.put, change("kv/put"), async (request, call) => {
       const put = putOf(request);
       const { key, lease, returnPrevious, value } = put;
       const { previous, revision } =
@@ -47,7 +50,7 @@ export function kvMethods(parts: ServiceParts): Method[] {
     }),
     unary(
       KV.method.deleteRange,
-      { ...write("deleterange"), mayTakeLong: true },
+      { ...change("kv/deleterange"), mayTakeLong: true },
       async (request, { caller, options }) => {
         const { count, previous, revision } = await deleteKeys(
           caller.keyValues,
@@ -61,27 +64,35 @@ export function kvMethods(parts: ServiceParts): Method[] {
         };
       },
     ),
-    unary(KV.method.txn, { paths: ["kv/txn"], access, isWrite: writes }, async (request, call) => {
-      const txn = txnOf(request, config.txnOperationsMax);
-      if (hasDuplicateKey(txn)) throw etcdError("duplicate key given in txn request");
-      const result = isSerializable(request)
-        ? await call.caller.keyValues.transact(txn, { ...call.options, consistency: "local" })
-        : await transact(txn, call);
-      const { revision, succeeded } = result;
-      return {
-        header: member.header(revision),
-        succeeded,
-        responses: responsesOf(request, result, revision),
-      };
-    }),
+    unary(
+      KV.method.txn,
+      { ...write("kv/txn"), isWrite: writes, keyOf: firstKeyOf },
+      async (request, call) => {
+        const txn = txnOf(request, config.txnOperationsMax);
+        if (hasDuplicateKey(txn)) throw etcdError("duplicate key given in txn request");
+        const result = isSerializable(request)
+          ? await call.caller.keyValues.transact(txn, { ...call.options, consistency: "local" })
+          : await transact(txn, call);
+        const { revision, succeeded } = result;
+        return {
+          header: member.header(revision),
+          succeeded,
+          responses: responsesOf(request, result, revision),
+        };
+      },
+    ),
     unary(
       KV.method.compact,
-      { ...write("compaction"), access: "history:compact" },
+      { ...write("kv/compaction"), access: "history:compact" },
       async (request, call) => ({
         header: member.header(await compact(request, call)),
       }),
     ),
   ];
+}
+
+function firstKeyOf({ compare, success }: TxnRequest): unknown {
+  return Object(success[0]?.request.value).key ?? compare[0]?.key;
 }
 
 /** Only a transaction can keep the value or the lease of a key. */

@@ -3,13 +3,11 @@ import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { CaucusError, latin1, putNewest } from "@caucus/base";
 import { type KeyEntry, keyAfter, onKeys, rangeOf } from "@caucus/kv";
 import type { ListOptions } from "@caucus/node";
-import { rightsOf, standingOf } from "@caucus/node/internal";
 import {
-  type AnswerMemory,
   type Built,
   type ListSource,
   PagedList,
-  type Recipient,
+  type ResponseMemory,
 } from "@caucus/server/internal";
 import { type Encoded, sizeOf } from "../../calls/exchange.ts";
 import { type CallContext, encode } from "../../calls/method.ts";
@@ -64,17 +62,16 @@ export class RangeReader {
     const { query } = reading;
     const small = await repeated(query, () => this.#small(reading));
     if (typeof small !== "number") return small;
-    const answer = await this.#parts.server.longAnswers.get(recipientOf(call), {
+    const answer = await this.#parts.server.longResponses.get(call.context, {
+      permissions: [onKeys("read", reading.query.keys)],
       name: `etcd ${latin1(encode(RangeRequestSchema, request))}`,
       revision: small,
-      isLong: true,
       build: (memory) =>
         repeated(query, () =>
           query.isPlain ? this.#plain(reading, memory) : this.#sorted(reading, memory),
         ),
     });
-    await call.caller.require([onKeys("read", query.keys)]);
-    call.ticket.sentBytes += answer.built.bytes;
+    call.context.sentBytes += answer.built.bytes;
     await call.exchange.answerInParts(RangeResponseSchema, answer, answer.built.bytes);
     return undefined;
   }
@@ -86,19 +83,17 @@ export class RangeReader {
     if (reading.query.isFiltered) throw notStreamed("revision filters");
     const small = await repeated(reading.query, () => this.#small(reading));
     if (typeof small !== "number") return streamMessageOf(small);
-    const answer = await this.#parts.server.longAnswers.get(recipientOf(call), {
-      isLong: true,
+    const answer = await this.#parts.server.longResponses.get(call.context, {
+      permissions: [onKeys("read", reading.query.keys)],
       build: async (memory) => {
         const list = new PagedList(pagesOf(reading), memory);
-        const pages = await list.pages();
-        return (
-          pages && { revision: list.latest, pieces: [], rest: this.#chunks(reading, list, pages) }
-        );
+        const chunks = this.#chunks(reading, list, await list.pages());
+        return { revision: list.latest, ...(await memory.gather(chunks, 0)) };
       },
     });
     for await (const chunk of answer.parts((whole) => [whole])) {
       const message = streamMessageOf([chunk]);
-      call.ticket.sentBytes += chunk.length;
+      call.context.sentBytes += chunk.length;
       await new Promise<void>((taken) =>
         call.exchange.send(RangeStreamResponseSchema, message, taken),
       );
@@ -116,15 +111,15 @@ export class RangeReader {
     }
     if (!query.isPlain) {
       const list = new PagedList(entriesOf(reading));
-      const entries = await list.whole();
+      const entries = await list.small();
       return entries === undefined ? list.latest : this.#whole(query, entries, list.latest);
     }
     const list = new PagedList(pagesOf(reading));
     if (query.isCountOnly) {
-      const count = await list.countRest(() => call.exchange.isOpen);
+      const count = await list.countRest();
       return [this.#header(list), endOf(count, false)];
     }
-    const page = await list.whole();
+    const page = await list.small();
     if (page === undefined) return list.latest;
     return [this.#header(list), page.bytes, await this.#end(reading, list, page.lastKey)];
   }
@@ -135,10 +130,9 @@ export class RangeReader {
   }
 
   /** A message begins with its length. So what can't be gathered is measured first, and then streamed. */
-  async #plain(reading: Reading, memory: AnswerMemory): Promise<BuiltRange | undefined> {
+  async #plain(reading: Reading, memory: ResponseMemory): Promise<BuiltRange> {
     const list = new PagedList(pagesOf(reading), memory);
     const pages = await list.pages();
-    if (pages === undefined) return undefined;
     let lastKey: Uint8Array | undefined;
     let end: Uint8Array | undefined;
     const encoded = async function* (): AsyncGenerator<Uint8Array> {
@@ -164,10 +158,9 @@ export class RangeReader {
     return { revision: list.latest, pieces, rest, bytes };
   }
 
-  async #sorted(reading: Reading, memory: AnswerMemory): Promise<BuiltRange | undefined> {
+  async #sorted(reading: Reading, memory: ResponseMemory): Promise<BuiltRange> {
     const list = new PagedList(entriesOf(reading), memory);
     const pages = await list.pages();
-    if (pages === undefined) return undefined;
     const chosen = await chooseKeys(reading.query, pages, memory, this.#parts.server.config.slices);
     const pieces = [this.#header(list), ...chosen.pieces, endOf(list.keys, chosen.more)];
     return { revision: list.latest, pieces, bytes: sizeOf(pieces) };
@@ -195,7 +188,7 @@ export class RangeReader {
    * all later events again.
    */
   async #end(
-    { call, query }: Reading,
+    { query }: Reading,
     list: PagedList<unknown>,
     lastKey: Uint8Array | undefined,
     earlierKeys = 0,
@@ -205,12 +198,11 @@ export class RangeReader {
     const { from, to } = rangeOf(query.keys);
     const nameOf = (first: Uint8Array): string =>
       `${list.revision} ${first.length} ${latin1(first)}${to ? `<${latin1(to)}` : ""}`;
-    const isWanted = (): boolean => call.exchange.isOpen;
-    let count = this.#counts.get(nameOf(from)) ?? taken + (await list.countRest(isWanted));
+    let count = this.#counts.get(nameOf(from)) ?? taken + (await list.countRest());
     if (count <= taken) {
       // The scan has found a further key, so nothing that is remembered of counts can be trusted.
       this.#counts.clear();
-      count = taken + (await list.countRest(isWanted, true));
+      count = taken + (await list.countRest(true));
     }
     if (lastKey) putNewest(this.#counts, nameOf(keyAfter(lastKey)), count - taken, COUNTS_MAX);
     return endOf(count, true);
@@ -236,11 +228,6 @@ function entriesOf({ call, options, query }: Reading): ListSource<readonly KeyEn
 function pagesOf({ call, options, query: { keys, limit } }: Reading): ListSource<RangePage> {
   const { keyValues } = call.caller;
   return { keyValues, range: rangeOf(keys), options, limit, encoding: AS_PAGES };
-}
-
-function recipientOf({ caller, exchange }: CallContext): Recipient {
-  const standing = standingOf(rightsOf(caller));
-  return { socket: exchange.socket, standing, onClose: (closed) => exchange.onClose(closed) };
 }
 
 /** If the client has asked for no revision, a compaction that overtakes the count is not its fault. */

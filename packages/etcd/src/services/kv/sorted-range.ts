@@ -1,7 +1,7 @@
 /** A range that is sorted or filtered. It is known only after its last page, so it can't be streamed. */
 import type { KeyEntry } from "@caucus/kv";
 import type { TimeSlices } from "@caucus/node";
-import type { AnswerMemory } from "@caucus/server/internal";
+import type { ResponseMemory } from "@caucus/server/internal";
 import { Status } from "../../calls/status.ts";
 import { encodeKeyValues } from "../key-value-writer.ts";
 import { KVS } from "./range-formats.ts";
@@ -15,7 +15,7 @@ const ENCODED_KEYS = 500;
 export async function chooseKeys(
   query: RangeQuery,
   pages: AsyncIterable<readonly KeyEntry[]>,
-  memory: AnswerMemory,
+  memory: ResponseMemory,
   slices: TimeSlices,
 ): Promise<{ readonly pieces: Uint8Array[]; readonly more: boolean }> {
   const { limit } = query;
@@ -35,7 +35,7 @@ export async function chooseKeys(
       throw tooLarge(`${CHOSEN_BYTES_MAX} bytes if it is sorted or filtered`);
     if (kept.length > CHOSEN_KEYS_MAX)
       throw tooLarge(`${CHOSEN_KEYS_MAX} keys if it is sorted or filtered`);
-    await memory.grow(bytes);
+    memory.require(bytes);
   }
   const entries = query.choose(kept).slice(0, limit);
   const pieces: Uint8Array[] = [];

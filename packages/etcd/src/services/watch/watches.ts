@@ -27,8 +27,10 @@ const TOO_LARGE = `caucus: the events of one revision have more than ${JOINED_BY
 
 export function watchMethod(parts: ServiceParts): Method {
   const joining = new Semaphore<OpenWatch>(1);
-  return duplex(Watch.method.watch, { paths: ["watch"], access: "credential" }, (call) =>
-    new Watches(parts, call, joining).serve(),
+  return duplex(
+    Watch.method.watch,
+    { paths: ["watch"], access: "credential", kind: "stream" },
+    (call) => new Watches(parts, call, joining).serve(),
   );
 }
 
@@ -57,22 +59,17 @@ class Watches {
 
   /** Resolves when the stream has ended. Watches go on after the last request. */
   async serve(): Promise<void> {
-    const { caller, exchange } = this.#call;
-    const hold = caller.hold([], (error) => exchange.end(endOfStream(error)));
-    const closed = new Promise<void>((resolve) => exchange.onClose(resolve));
-    exchange.onClose(() => {
-      hold.release();
+    const { context, exchange } = this.#call;
+    const closed = new Promise<void>((resolve) => context.onClose(resolve));
+    context.onClose(() => {
       this.#progress.close();
       for (const watch of this.#watches.values()) this.#remove(watch);
     });
     for (;;) {
       const request = (await exchange.read(WatchRequestSchema))?.requestUnion;
       if (request === undefined) break;
-      await pace(
-        this.#parts.server,
-        this.#call,
-        request.case === "createRequest" ? request.value.key : undefined,
-      );
+      context.key = request.case === "createRequest" ? request.value.key : undefined;
+      await pace(this.#parts.server, this.#call, context.key === undefined ? "plain" : "stream");
       if (request.case === "createRequest") await this.#create(request.value);
       else if (request.case === "cancelRequest") this.#cancel(request.value.watchId);
       else if (request.case === "progressRequest") this.#progress.ask();
@@ -149,7 +146,7 @@ class Watches {
     const { exchange } = this.#call;
     let hasFailed = false;
     return {
-      ticket: this.#call.ticket,
+      context: this.#call.context,
       channel: exchange,
       isBusy: () => exchange.isBusy,
       mustWait: (resume, message) => hasFailed || this.#mustWait(watch, message, resume),

@@ -2,8 +2,9 @@
  * H47: a route honours what its schema declares: query parameters, headers and a body. Whatever else
  * asks for a condition or an option is refused here, so that no route can overlook it.
  */
+import { retentionSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { invalid, isRead, nameType } from "@caucus/server/internal/http";
+import { integerOf, invalid, isRead, nameType } from "@caucus/server/internal/http";
 import type {
   FastifyInstance,
   FastifyRequest,
@@ -12,7 +13,6 @@ import type {
   RouteHandlerMethod,
   RouteOptions,
 } from "fastify";
-import { timeoutOf } from "../../schemas/request-options.ts";
 import { conditionRefusal, objectionToContent, refusedConditions } from "./given-headers.ts";
 import { type DeclaredQuery, objectionToQuery, plain } from "./given-parameters.ts";
 
@@ -21,6 +21,13 @@ interface Fields {
   readonly properties?: object;
   readonly additionalProperties?: unknown;
 }
+
+/** The schema of a parameter, which is text. That of an integer has its range. */
+interface Ranged {
+  readonly "x-range"?: readonly [min: number, max: number];
+}
+
+const { timeout_ms: TIMEOUT } = retentionSchema.querystring.properties;
 
 /** What programs send when they have nothing to say, but must send a body. */
 const NOTHING: readonly string[] = ["{}", "[]", "null", '""'];
@@ -79,6 +86,11 @@ function judgeOf(
     declared: [...new Set([...namesIn(querystring), ...(isStrict(route) ? [] : ["timeout_ms"])])],
     options: parameters === undefined ? [] : [new Set(namesIn(body).map(plain)), parameters],
   };
+  const fields: Record<string, Ranged> = { ...(querystring as Fields | undefined)?.properties };
+  if (!declared.isStrict) fields["timeout_ms"] ??= TIMEOUT;
+  const ranges = Object.entries(fields).flatMap(([name, field]) =>
+    field["x-range"] ? [{ name, range: field["x-range"] }] : [],
+  );
   return (request) => {
     const { headers, method, query } = request;
     for (const { key, name } of conditions) {
@@ -86,6 +98,10 @@ function judgeOf(
     }
     const given = route.config?.judgesOwnQuery === true ? {} : (query as Record<string, unknown>);
     const found = objectionToContent(request) ?? objectionToQuery(given, declared);
+    for (const { name, range } of found === undefined ? ranges : []) {
+      const text = (query as Record<string, unknown>)[name];
+      if (text !== undefined) integerOf(name, String(text), range);
+    }
     if (found !== undefined || method !== "GET" || !declared.isStrict) return found;
     // Nobody reads the body of a GET, so only its length can tell.
     return Number(headers["content-length"]) > NOTHING_BYTES_MAX
@@ -109,8 +125,7 @@ function contentOf(body: unknown): string | undefined {
 /** Honours `?timeout_ms=` for a route that has no limit of its own to set. Its work goes on. */
 function inTime(handler: RouteHandlerMethod): RouteHandlerMethod {
   return function (request, reply) {
-    const { timeout_ms: text } = request.query as { readonly timeout_ms?: unknown };
-    const timeoutMs = timeoutOf(text === undefined ? text : String(text));
+    const { timeoutMs } = request.context.transport;
     const answer = handler.call(this, request, reply);
     if (timeoutMs === undefined || !(answer instanceof Promise)) return answer;
     return new Promise((resolve, reject) => {

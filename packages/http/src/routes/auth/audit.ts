@@ -1,5 +1,6 @@
 import { auditHeadsSchema } from "@caucus/api";
 import { hasRaft } from "@caucus/server";
+import { plain } from "@caucus/server/internal/http";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
@@ -7,7 +8,7 @@ import type { TypedApp } from "../../schemas/schema-types.ts";
 const HEADS_MAX = 10_000;
 
 export function registerAuditRoutes(app: TypedApp, { access, service }: HttpServerConfig): void {
-  app.get("/api/audit/heads", { access: "cluster:view", schema: auditHeadsSchema }, async () => {
+  app.get("/api/audit/heads", plain("cluster:view", auditHeadsSchema), async () => {
     if (access === undefined || !hasRaft(service)) return { heads: [] };
     await access.catchUp();
     const { members } = service.status().configuration;

@@ -6,6 +6,7 @@ import {
   deleteUserSchema,
   type FromSchema,
   getAuthSettingsSchema,
+  LIST_LIMIT_DEFAULT,
   listRolesSchema,
   listTokensSchema,
   listUsersSchema,
@@ -31,18 +32,16 @@ import {
 import { ETCD_USERS, rightsOf } from "@caucus/node/internal";
 import { createToken } from "@caucus/security";
 import { changeAuth } from "@caucus/server/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, plain, quote } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
-import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { listLimit } from "../keys/json-keys.ts";
 import { namedRange, rangeBody, roleBody, roleRecord, tokenBody } from "./auth-bodies.ts";
 import { canHavePassword } from "./passwords.ts";
 
 const TOKEN_TTL_MS: number = 90 * 86_400_000;
 
-type AuthRequest = Pick<FastifyRequest, "caller"> & {
+type AuthRequest = Pick<FastifyRequest, "caller" | "context"> & {
   readonly query: FromSchema<typeof listTokensSchema.querystring>;
 };
 
@@ -56,22 +55,31 @@ export function registerAuthRoutes(app: TypedApp, config: HttpServerConfig): voi
 
 function registerQuestions(app: TypedApp): void {
   const access = "credential";
-  app.get("/api/auth/whoami", { access, schema: whoamiSchema }, async ({ caller }) => {
-    const nobody = { user: null, roles: [], token_id: null, expires_at_ms: null, readable: null };
-    const rights = rightsOf(caller);
-    await rights.checkAnew?.([]);
-    const { permissions, principal } = rights;
-    if (permissions === undefined || principal === undefined) return nobody;
-    const { roles, token, user } = permissions;
-    return {
-      user,
-      roles,
-      token_id: token?.name ?? null,
-      expires_at_ms: rights.acceptedUntilMs ?? (expiryOf(principal, permissions) || null),
-      readable: permissions.ranges.read.map(rangeBody),
-    };
-  });
-  const can = { access, config: { isAskedByAgents: true }, schema: canSchema } as const;
+  app.get(
+    "/api/auth/whoami",
+    { access, kind: "renewal", schema: whoamiSchema },
+    async ({ caller }) => {
+      const nobody = { user: null, roles: [], token_id: null, expires_at_ms: null, readable: null };
+      const rights = rightsOf(caller);
+      await rights.checkAnew?.([]);
+      const { permissions, principal } = rights;
+      if (permissions === undefined || principal === undefined) return nobody;
+      const { roles, token, user } = permissions;
+      return {
+        user,
+        roles,
+        token_id: token?.name ?? null,
+        expires_at_ms: rights.acceptedUntilMs ?? (expiryOf(principal, permissions) || null),
+        readable: permissions.ranges.read.map(rangeBody),
+      };
+    },
+  );
+  const can = {
+    access,
+    kind: "renewal",
+    config: { isAskedByAgents: true },
+    schema: canSchema,
+  } as const;
   app.post("/api/auth/can", can, async ({ body, caller }) => {
     const demands = [demandOf(body)];
     const rights = rightsOf(caller);
@@ -91,7 +99,7 @@ function demandOf({ right, verb, ...keys }: FromSchema<typeof canSchema.body>): 
 
 function registerTokens(app: TypedApp, tables: AuthTables): void {
   const access = "auth:manage";
-  app.post("/api/auth/tokens", { access, schema: createTokenSchema }, async (request, reply) => {
+  app.post("/api/auth/tokens", plain(access, createTokenSchema), async (request, reply) => {
     const { name: label, roles, ttl_ms: ttlMs = TOKEN_TTL_MS } = request.body;
     const { hash, id, text } = createToken();
     const createdAtMs = tables.control().dateMs();
@@ -110,38 +118,38 @@ function registerTokens(app: TypedApp, tables: AuthTables): void {
     reply.header("cache-control", "no-store");
     return { token: text, ...tokenBody(record) };
   });
-  app.get("/api/auth/tokens", { access, schema: listTokensSchema }, async (request) => {
+  app.get("/api/auth/tokens", plain(access, listTokensSchema), async (request) => {
     const { more, records } = await tables.page(request, "token");
     return { tokens: records.map(tokenBody), more };
   });
-  app.delete("/api/auth/tokens/:id", { access, schema: revokeTokenSchema }, (request) =>
+  app.delete("/api/auth/tokens/:id", plain(access, revokeTokenSchema), (request) =>
     tables.delete(request, "token", request.params.id),
   );
 }
 
 function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
   const access = "auth:manage";
-  app.put("/api/auth/roles/:name", { access, schema: putRoleSchema }, (request) =>
+  app.put("/api/auth/roles/:name", plain(access, putRoleSchema), (request) =>
     tables.put(request, roleRecord(request.params.name, request.body)),
   );
-  app.get("/api/auth/roles", { access, schema: listRolesSchema }, async (request) => {
+  app.get("/api/auth/roles", plain(access, listRolesSchema), async (request) => {
     const { more, records } = await tables.page(request, "role", BUILT_IN_ROLES);
     return { roles: records.map(roleBody), more };
   });
-  app.delete("/api/auth/roles/:name", { access, schema: deleteRoleSchema }, (request) =>
+  app.delete("/api/auth/roles/:name", plain(access, deleteRoleSchema), (request) =>
     tables.delete(request, "role", request.params.name),
   );
-  app.put("/api/auth/users/:name", { access, schema: putUserSchema }, async (request) => {
+  app.put("/api/auth/users/:name", plain(access, putUserSchema), async (request) => {
     const { is_disabled: isDisabled = false, roles = [] } = request.body;
     const user = { kind: "user", name: request.params.name, roles, isDisabled } as const;
     if (!canHavePassword(user.name)) return tables.put(request, user);
-    const [control, options] = [tables.control(), timeoutOptions(request.query.timeout_ms)];
+    const [control, options] = [tables.control(), request.context.options];
     const revision = await changeAuth(control, request.caller, options, () => ({
       puts: [{ ...user, password: control.read("user", user.name)?.password }],
     }));
     return { revision };
   });
-  app.get("/api/auth/users", { access, schema: listUsersSchema }, async (request) => {
+  app.get("/api/auth/users", plain(access, listUsersSchema), async (request) => {
     const { more, records } = await tables.page(request, "user");
     const users = records.map(({ isDisabled, name, password, roles }) => ({
       name,
@@ -151,22 +159,22 @@ function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
     }));
     return { users, more };
   });
-  app.delete("/api/auth/users/:name", { access, schema: deleteUserSchema }, (request) =>
+  app.delete("/api/auth/users/:name", plain(access, deleteUserSchema), (request) =>
     tables.delete(request, "user", request.params.name),
   );
 }
 
 function registerSettings(app: TypedApp, tables: AuthTables): void {
   const access = "auth:manage";
-  app.get("/api/auth/settings", { access, schema: getAuthSettingsSchema }, async (request) => ({
+  app.get("/api/auth/settings", plain(access, getAuthSettingsSchema), async (request) => ({
     etcd_users: (await tables.page(request, "setting")).records.length > 0,
   }));
-  app.put("/api/auth/settings", { access, schema: putAuthSettingsSchema }, async (request) => {
-    const { body, caller, query } = request;
+  app.put("/api/auth/settings", plain(access, putAuthSettingsSchema), async (request) => {
+    const { body, caller, context } = request;
     if (body.etcd_users) return tables.put(request, { kind: "setting", name: ETCD_USERS });
     tables.control();
     const command = { kind: "delete-auth-record", table: "setting", name: ETCD_USERS } as const;
-    const { result } = await caller.keyValues.write(command, timeoutOptions(query.timeout_ms));
+    const { result } = await caller.keyValues.write(command, context.options);
     return { revision: result.revision };
   });
 }
@@ -188,21 +196,21 @@ class AuthTables {
     throw new CaucusError("conflict", message, { outcome: "not_applied" });
   }
 
-  async put({ caller, query }: AuthRequest, record: AuthRecord): Promise<{ revision: number }> {
+  async put({ caller, context }: AuthRequest, record: AuthRecord): Promise<{ revision: number }> {
     this.control();
     const command = { kind: "put-auth-record", record } as const;
-    const { result } = await caller.keyValues.write(command, timeoutOptions(query.timeout_ms));
+    const { result } = await caller.keyValues.write(command, context.options);
     return { revision: result.revision };
   }
 
   async delete(
-    { caller, query }: AuthRequest,
+    { caller, context }: AuthRequest,
     table: AuthTable,
     name: string,
   ): Promise<{ revision: number }> {
     this.control();
     const command = { kind: "delete-auth-record", table, name } as const;
-    const { result } = await caller.keyValues.write(command, timeoutOptions(query.timeout_ms));
+    const { result } = await caller.keyValues.write(command, context.options);
     if (result.kind === "done" && result.count === 1) return { revision: result.revision };
     throw new CaucusError("not_found", `there is no ${table} ${quote(name)}`, {
       outcome: "not_applied",
@@ -211,13 +219,17 @@ class AuthTables {
 
   /** `builtIn` are listed among the stored records. */
   async page<Table extends AuthTable>(
-    { caller, query }: AuthRequest,
+    { caller, context, query }: AuthRequest,
     table: Table,
     builtIn: readonly RecordIn<Table>[] = [],
   ): Promise<{ readonly records: readonly RecordIn<Table>[]; readonly more: boolean }> {
-    const [control, limit, after] = [this.control(), listLimit(query.limit), query.after ?? ""];
+    const [control, limit, after] = [
+      this.control(),
+      Number(query.limit ?? LIST_LIMIT_DEFAULT),
+      query.after ?? "",
+    ];
     // A linearizable read, after which this node is up to date.
-    await caller.keyValues.history(timeoutOptions(query.timeout_ms));
+    await caller.keyValues.history(context.options);
     const found = [
       ...control.list(table, after, limit + 1),
       ...builtIn.filter(({ name }) => name > after),

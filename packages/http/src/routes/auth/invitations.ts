@@ -10,7 +10,7 @@ import {
   type SecretRing,
   verifyInvitationCode,
 } from "@caucus/security";
-import { ABOUT_NODE, raftStatus } from "@caucus/server/internal/http";
+import { ofNode, raftStatus } from "@caucus/server/internal/http";
 import { type RecordStep, stepRecorder } from "../../auth/audit-requests.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -21,7 +21,7 @@ const MEMBERS_NAMED = 5;
 export function registerInvitationRoutes(app: TypedApp, context: RouteContext): void {
   app.post(
     "/api/auth/invitations",
-    { access: "auth:manage", schema: inviteSchema, config: ABOUT_NODE },
+    ofNode("auth:manage", inviteSchema),
     async ({ body, caller }, reply) => {
       const { access, secret } = inviterOf(context);
       const members = raftStatus(context.node).configuration.members.slice(0, MEMBERS_NAMED);
@@ -49,7 +49,7 @@ export function registerInvitationRoutes(app: TypedApp, context: RouteContext): 
   );
   app.post(
     "/api/auth/invitations/redeem",
-    { access: "public", schema: redeemSchema, config: ABOUT_NODE },
+    { ...ofNode("public", redeemSchema), config: { needsNoCertificate: true } },
     async (request, reply) => {
       const { body, ip, raw } = request;
       const { access, ring, secret } = inviterOf(context);

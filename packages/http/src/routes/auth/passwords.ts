@@ -3,10 +3,9 @@ import { putPasswordSchema, signInSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { type AccessControl, isUserName, USER_PREFIXES } from "@caucus/node";
 import { changeAuth, type Passwords } from "@caucus/server/internal";
-import { ABOUT_NODE, invalid, quote } from "@caucus/server/internal/http";
+import { invalid, ofNode, quote } from "@caucus/server/internal/http";
 import { callOf } from "../../auth/calls.ts";
 import type { RouteContext } from "../../route-context.ts";
-import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 const SIGN_IN_TTL_MS = 300_000;
@@ -15,17 +14,17 @@ export function canHavePassword(name: string): boolean {
   return name.startsWith(USER_PREFIXES.password) && isUserName(name);
 }
 
-export function registerPasswordRoutes(app: TypedApp, context: RouteContext): void {
+export function registerPasswordRoutes(app: TypedApp, parts: RouteContext): void {
   app.put(
     "/api/auth/users/:name/password",
-    { access: "auth:manage", schema: putPasswordSchema, config: ABOUT_NODE },
-    async ({ body, caller, params: { name }, query, raw }) => {
-      const { access, passwords } = partsOf(context);
+    ofNode("auth:manage", putPasswordSchema),
+    async ({ body, caller, context, params: { name }, raw }) => {
+      const { access, passwords } = partsOf(parts);
       if (!canHavePassword(name))
         throw invalid(`only user:NAME can have a password, not ${quote(name)}`);
       const password =
         body.password === null ? undefined : await passwords.hash(raw.socket, body.password);
-      const revision = await changeAuth(access, caller, timeoutOptions(query.timeout_ms), () => {
+      const revision = await changeAuth(access, caller, context.options, () => {
         const user = access.read("user", name);
         if (user !== undefined) return { puts: [{ ...user, password }] };
         throw new CaucusError("not_found", `there is no user ${quote(name)}`, {
@@ -37,12 +36,12 @@ export function registerPasswordRoutes(app: TypedApp, context: RouteContext): vo
   );
   app.post(
     "/api/auth/sign-in",
-    { access: "public", schema: signInSchema, config: ABOUT_NODE },
+    { access: "public", kind: "renewal", schema: signInSchema, servedBy: "node" },
     async (request, reply) => {
       const { name, password, ttl_ms: ttlMs = SIGN_IN_TTL_MS } = request.body;
-      const isWanted = (): boolean => !request.raw.socket.destroyed;
-      const { passwords } = partsOf(context);
-      const signedIn = await passwords.signIn(callOf(request), { name, password, ttlMs, isWanted });
+      const { context } = request;
+      const { passwords } = partsOf(parts);
+      const signedIn = await passwords.signIn(callOf(request), { name, password, ttlMs, context });
       reply.header("cache-control", "no-store");
       return { token: signedIn.token, expires_at_ms: signedIn.expiresAtMs };
     },

@@ -1,7 +1,7 @@
 import { caSchema, secretsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { formatKeyId, type NodeSecurity } from "@caucus/security";
-import { ABOUT_NODE } from "@caucus/server/internal/http";
+import { ofNode } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { registerInvitationRoutes } from "./invitations.ts";
@@ -12,27 +12,23 @@ export function registerSecretRoutes(app: TypedApp, context: RouteContext): void
   registerPasswordRoutes(app, context);
   app.get(
     "/api/ca",
-    { access: "public", schema: caSchema, config: ABOUT_NODE },
+    { ...ofNode("public", caSchema), config: { needsNoCertificate: true } },
     async (_request, reply) => {
       const { authorities } = securityOf(context);
       return reply.type("text/plain").send(authorities);
     },
   );
-  app.get(
-    "/api/secrets",
-    { access: "cluster:view", schema: secretsSchema, config: ABOUT_NODE },
-    async () => {
-      const security = securityOf(context);
-      return {
-        mode: security.mode,
-        secrets: security.ring.map(({ keyId }) => ({
-          id: formatKeyId(keyId),
-          connections: security.connectionsUnder(keyId),
-        })),
-        plain_connections: security.counts().plaintextOpen,
-      };
-    },
-  );
+  app.get("/api/secrets", ofNode("cluster:view", secretsSchema), async () => {
+    const security = securityOf(context);
+    return {
+      mode: security.mode,
+      secrets: security.ring.map(({ keyId }) => ({
+        id: formatKeyId(keyId),
+        connections: security.connectionsUnder(keyId),
+      })),
+      plain_connections: security.counts().plaintextOpen,
+    };
+  });
 }
 
 function securityOf({ config: { security } }: RouteContext): NodeSecurity {

@@ -15,10 +15,11 @@ import { CaucusError } from "@caucus/base";
 import type { MembershipResult } from "@caucus/node";
 import { memberOf } from "@caucus/node";
 import {
-  ABOUT_NODE,
   checkAddress,
   checkLabel,
   invalid,
+  ofNode,
+  plain,
   raftStatus,
 } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
@@ -35,31 +36,23 @@ export function registerAdminRoutes(app: TypedApp, context: RouteContext): void 
 
 function registerChangeRoutes(app: TypedApp, context: RouteContext): void {
   const { administration } = context;
-  app.post(
-    "/api/init",
-    { access: "cluster:operate", schema: initSchema, config: ABOUT_NODE },
-    async ({ query }) => {
-      await administration.initialize({ force: query.force === "true" });
-      return { success: true };
-    },
-  );
-  app.post(
-    "/api/add-learner",
-    { access: "cluster:operate", schema: addLearnerSchema },
-    async ({ body }) => {
-      const field = body.rpc_addr === undefined ? "api_addr" : "rpc_addr";
-      const address = body[field];
-      const result = await administration.addLearner({
-        label: checkLabel(body.node_id, "node_id"),
-        ...(address === undefined ? {} : { address: checkAddress(address, field) }),
-        ...(body.wait === undefined ? {} : { wait: body.wait }),
-      });
-      return changedBody(result);
-    },
-  );
+  app.post("/api/init", ofNode("cluster:operate", initSchema), async ({ query }) => {
+    await administration.initialize({ force: query.force === "true" });
+    return { success: true };
+  });
+  app.post("/api/add-learner", plain("cluster:operate", addLearnerSchema), async ({ body }) => {
+    const field = body.rpc_addr === undefined ? "api_addr" : "rpc_addr";
+    const address = body[field];
+    const result = await administration.addLearner({
+      label: checkLabel(body.node_id, "node_id"),
+      ...(address === undefined ? {} : { address: checkAddress(address, field) }),
+      ...(body.wait === undefined ? {} : { wait: body.wait }),
+    });
+    return changedBody(result);
+  });
   app.post(
     "/api/change-membership",
-    { access: "cluster:operate", schema: changeMembershipSchema },
+    plain("cluster:operate", changeMembershipSchema),
     async ({ body }) => {
       const expected = body.expected_configuration_index;
       const result = await administration.changeMembership({
@@ -73,35 +66,31 @@ function registerChangeRoutes(app: TypedApp, context: RouteContext): void {
   );
   app.post(
     "/api/promote",
-    { access: "cluster:operate", schema: promoteSchema },
+    plain("cluster:operate", promoteSchema),
     async ({ body: { force = false, node_id } }) =>
       changedBody(await promote(context, checkLabel(node_id, "node_id"), force)),
   );
   app.post(
     "/api/demote",
-    { access: "cluster:operate", schema: demoteSchema },
+    plain("cluster:operate", demoteSchema),
     async ({ body: { force = false, node_id } }) =>
       changedBody(await demote(context, checkLabel(node_id, "node_id"), force)),
   );
-  app.post(
-    "/api/remove-member",
-    { access: "cluster:operate", schema: removeMemberSchema },
-    async ({ body }) => {
-      const expected = body.expected_configuration_index;
-      const result = await administration.removeMember({
-        label: checkLabel(body.node_id, "node_id"),
-        force: body.force ?? false,
-        ...(expected === undefined ? {} : { expectedConfigurationIndex: expected }),
-      });
-      return changedBody(result);
-    },
-  );
+  app.post("/api/remove-member", plain("cluster:operate", removeMemberSchema), async ({ body }) => {
+    const expected = body.expected_configuration_index;
+    const result = await administration.removeMember({
+      label: checkLabel(body.node_id, "node_id"),
+      force: body.force ?? false,
+      ...(expected === undefined ? {} : { expectedConfigurationIndex: expected }),
+    });
+    return changedBody(result);
+  });
 }
 
 function registerPolicyRoutes(app: TypedApp, { administration }: RouteContext): void {
   app.post(
     "/api/membership-policy",
-    { access: "cluster:operate", schema: membershipPolicySchema },
+    plain("cluster:operate", membershipPolicySchema),
     async ({ body: { automatic, hand_over: isOn, readmit }, caller }) => {
       const labels = readmit?.map((label, place) => checkLabel(label, `readmit.${place}`));
       if (isOn !== undefined) await caller.keyValues.write({ kind: "set-hand-over", isOn });
@@ -114,17 +103,16 @@ function registerPolicyRoutes(app: TypedApp, { administration }: RouteContext): 
   );
   app.post(
     "/api/transfer-leadership",
-    { access: "cluster:operate", schema: transferLeadershipSchema },
+    plain("cluster:operate", transferLeadershipSchema),
     async ({ body }) => {
       await administration.transferLeadership(body.node_id);
       return { success: true };
     },
   );
-  app.post(
-    "/api/compact",
-    { access: "cluster:operate", schema: compactSchema, config: ABOUT_NODE },
-    async () => ({ success: true, index: await administration.purgeLog() }),
-  );
+  app.post("/api/compact", ofNode("cluster:operate", compactSchema), async () => ({
+    success: true,
+    index: await administration.purgeLog(),
+  }));
 }
 
 /**

@@ -17,7 +17,7 @@ import type {
   NodeInspection,
   NodeStatus,
 } from "@caucus/node";
-import { raftStatus } from "@caucus/server/internal/http";
+import { ofNode, plain, raftStatus } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { DASHBOARD_PATH, SWAGGER_UI_PREFIX } from "../../hooks/browser-guard.ts";
 import type { RouteContext } from "../../route-context.ts";
@@ -47,15 +47,15 @@ export function registerClusterRoutes(
           links,
         }))
       : undefined;
-  app.get("/api/cluster", { access: "cluster:view", schema: clusterSchema }, async () =>
+  app.get("/api/cluster", plain("cluster:view", clusterSchema), async () =>
     clusterState(node, administration, gossip),
   );
-  app.get("/api/cluster/explain", { access: "cluster:view", schema: explainSchema }, () =>
+  app.get("/api/cluster/explain", plain("cluster:view", explainSchema), () =>
     administration.explain(),
   );
   app.get<{ Reply: Buffer | SummaryBody }>(
     "/",
-    { access: "gossip:read", schema: rootSchema, config: { screen: redirectBrowsers } },
+    { ...ofNode("gossip:read", rootSchema), config: { screen: redirectBrowsers } },
     async (_request, reply) => {
       if (state === undefined) return { ...summaryBody(node.status(), gossip), links };
       return reply.type("application/json; charset=utf-8").send(await state.get());

@@ -64,8 +64,4 @@ export class EventClient {
     this.#pingedMs = nowMs;
     this.#heartbeat.beat();
   }
-
-  close(code: number, reason: string): void {
-    this.#socket.close(code, reason);
-  }
 }

@@ -27,7 +27,6 @@ export class EventFeed {
   #mark: string | undefined;
   #state: string | undefined;
   #message: string | undefined;
-  #ending: { readonly code: number; readonly reason: string } | undefined;
 
   constructor(options: EventFeedOptions) {
     this.#options = options;
@@ -46,7 +45,6 @@ export class EventFeed {
     const nowMs = this.#options.nowMs();
     const client = new EventClient(socket, this.#options, nowMs);
     this.#clients.set(socket, client);
-    if (this.#ending !== undefined) client.close(this.#ending.code, this.#ending.reason);
     this.#stopTimer ??= this.#options.startTimer(LOOK_EVERY_MS, () => this.#turn());
     this.#look();
     client.tell(this.#message, nowMs);
@@ -58,15 +56,6 @@ export class EventFeed {
     if (this.#clients.size > 0) return;
     this.#stopTimer?.();
     this.#stopTimer = undefined;
-  }
-
-  /**
-   * Closes every client with `code` and `reason`, including any that connect later. Each client is
-   * removed once its socket has closed.
-   */
-  close(code: number, reason: string): void {
-    this.#ending = { code, reason };
-    for (const client of this.#clients.values()) client.close(code, reason);
   }
 
   #turn(): void {

@@ -1,12 +1,14 @@
 import { eventsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { toHave } from "@caucus/node";
-import { ABOUT_NODE } from "@caucus/server/internal/http";
-import { holdSocket } from "../../auth/hold-socket.ts";
 import type { HttpServerConfig } from "../../options.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { askForUpgrade, CLOSE_CODES, type WebSocket } from "../../websockets/accept-websockets.ts";
+import {
+  askForUpgrade,
+  CLOSE_CODES,
+  closeWith,
+  type WebSocket,
+} from "../../websockets/accept-websockets.ts";
 import { EVENTS_PATH } from "../../websockets/upgradable-request.ts";
 import type { EventSocket } from "./event-client.ts";
 import type { EventFeed } from "./event-feed.ts";
@@ -23,8 +25,9 @@ export function registerEventRoutes(
     method: "GET",
     url: EVENTS_PATH,
     access: "cluster:view",
+    kind: "stream",
     schema: eventsSchema,
-    config: ABOUT_NODE,
+    servedBy: "node",
     exposeHeadRoute: false,
     async preValidation(request) {
       if (request.ws && feed.isFull) throw tooMany(config);
@@ -32,7 +35,7 @@ export function registerEventRoutes(
     },
     handler: async (_request, reply) => askForUpgrade(reply),
     wsHandler: (socket: WebSocket, request) => {
-      holdSocket(socket, request.caller, [toHave("cluster:view")]);
+      request.context.onEnd((error) => closeWith(socket, error));
       const outlet = ofConsul.has(request)
         ? restrictedSocket(socket, () => gate.aclOf(request))
         : socket;

@@ -3,9 +3,11 @@
  * Chitchat's own JSON with two additions from the documentation of those programs: each key with
  * its value, and `generation` next to `generation_id`.
  */
+
 import { gossipStateSchema } from "@caucus/api";
 import type { GossipService, IdSnapshot, NodeStateSnapshot, TimeSlices } from "@caucus/node";
 import { stringifySnapshot } from "@caucus/node";
+import { ofNode } from "@caucus/server/internal/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { SharedAnswer } from "./shared-answer.ts";
 
@@ -44,7 +46,7 @@ export function registerGossipState(
   for (const path of [prefix, `${prefix}/`]) {
     app.get<{ Reply: Buffer }>(
       path,
-      { access: "gossip:read", schema: gossipStateSchema },
+      ofNode("gossip:read", gossipStateSchema),
       async (_request, reply) =>
         reply.type("application/json; charset=utf-8").send(await state.get()),
     );

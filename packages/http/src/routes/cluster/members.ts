@@ -9,10 +9,16 @@ import type { TypedApp } from "../../schemas/schema-types.ts";
  * Lists every known node: members of the Raft cluster, nodes that gossip, and agents that don't.
  */
 export function registerMemberRoutes(app: TypedApp, { config, node }: RouteContext): void {
-  app.get("/members", { access: "gossip:read", schema: membersSchema }, async () => ({
-    success: true,
-    members: membersById(node.status(), knownNodes(config)),
-  }));
+  // An agent without gossip knows no other nodes.
+  const servedBy = config.gossip ? "node" : "member";
+  app.get(
+    "/members",
+    { access: "gossip:read", kind: "plain", servedBy, schema: membersSchema },
+    async () => ({
+      success: true,
+      members: membersById(node.status(), knownNodes(config)),
+    }),
+  );
 }
 
 function membersById(

@@ -1,5 +1,6 @@
 import { type FromSchema, reportsSchema } from "@caucus/api";
 import type { MemberApi } from "@caucus/node/internal";
+import { plain } from "@caucus/server/internal/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 /** However many pages are open, the members are asked only this often. */
@@ -9,7 +10,7 @@ type ReportsBody = FromSchema<(typeof reportsSchema.response)[200]>;
 
 export function registerReportRoute(app: TypedApp, member: MemberApi): void {
   let shared: { readonly body: Promise<ReportsBody>; untilMs: number } | undefined;
-  app.get("/api/cluster/reports", { access: "cluster:view", schema: reportsSchema }, () => {
+  app.get("/api/cluster/reports", plain("cluster:view", reportsSchema), () => {
     if (shared !== undefined && performance.now() < shared.untilMs) return shared.body;
     const untilMs = performance.now() + SHARED_MS;
     const asking = { body: reportsOf(member), untilMs: Number.POSITIVE_INFINITY };

@@ -2,8 +2,7 @@
 import { changesSchema, revisionAtSchema } from "@caucus/api";
 import { toHave } from "@caucus/node";
 import { type ChangesQuery, FIND_REVISION, LIST_CHANGES, may } from "@caucus/node/internal";
-import { invalid, quote, revisionOf } from "@caucus/server/internal/http";
-import { timeoutOf } from "../../schemas/request-options.ts";
+import { ON_KEY, plain, revisionOf } from "@caucus/server/internal/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { selectedRange } from "../watch/watch-input.ts";
 import { textOrBase64 } from "./record-json.ts";
@@ -11,15 +10,15 @@ import { textOrBase64 } from "./record-json.ts";
 export function registerChangeRoutes(app: TypedApp): void {
   app.get(
     "/api/changes",
-    { access: "credential", schema: changesSchema },
-    async ({ caller, query, ticket }) => {
+    { ...ON_KEY, schema: changesSchema },
+    async ({ caller, context, query }) => {
       const range = selectedRange(query);
       const asked = {
         range,
         from: startOf(query.revision),
         until: revisionOf(query.until, "until"),
       };
-      const options = { range, ticket, timeoutMs: timeoutOf(query.timeout_ms) };
+      const options = { range, ...context.options };
       const { next, revisions, until } = await caller.keyValues.runTask(
         LIST_CHANGES,
         asked,
@@ -43,14 +42,10 @@ export function registerChangeRoutes(app: TypedApp): void {
   );
   app.get(
     "/api/revision",
-    { access: "credential", schema: revisionAtSchema },
-    async ({ caller, query, ticket }) => {
-      if (!/^\d{1,15}$/.test(query.time_ms))
-        throw invalid(
-          `time_ms must be milliseconds since 1970, of up to 15 digits, not ${quote(query.time_ms)}`,
-        );
+    plain("credential", revisionAtSchema),
+    async ({ caller, context, query }) => {
       const asked = { dateMs: Number(query.time_ms), from: revisionOf(query.from, "from") };
-      const options = { range: undefined, ticket, timeoutMs: timeoutOf(query.timeout_ms) };
+      const options = { range: undefined, ...context.options };
       const found = await caller.keyValues.runTask(FIND_REVISION, asked, options);
       return { revision: found.revision, time_ms: found.dateMs };
     },

@@ -1,4 +1,5 @@
 /** The routes that compact the history of the keys and say how much of it is kept. */
+
 import {
   compactHistorySchema,
   type HistoryBody,
@@ -6,47 +7,37 @@ import {
   setRetentionSchema,
 } from "@caucus/api";
 import type { HistoryReading } from "@caucus/node";
+import { plain } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
-import { readOptions, writeOptions } from "../../schemas/request-options.ts";
+import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): void {
-  app.get(
-    "/api/kv/retention",
-    { access: "credential", schema: retentionSchema },
-    async ({ caller, query }) =>
-      historyBody(await caller.keyValues.history(readOptions("linearizable", query.timeout_ms))),
+  app.get("/api/kv/retention", plain("credential", retentionSchema), async ({ caller, context }) =>
+    historyBody(await caller.keyValues.history(context.options)),
   );
-  app.put(
-    "/api/kv/retention",
-    { access: "cluster:operate", schema: setRetentionSchema },
-    async (request) => {
-      const { body } = request;
-      const limits = {
-        revisionsMax: body.revisions_max,
-        ageMaxMs: body.age_max_ms,
-        bytesMax: body.bytes_max,
-      };
-      await request.caller.keyValues.write(
-        { kind: "set-retention", ...limits },
-        writeOptions(request, config),
-      );
-      // Whoever applied the write, this node has applied it too.
-      return historyBody(await request.caller.keyValues.history({ consistency: "local" }));
-    },
-  );
-  app.post(
-    "/api/kv/compact",
-    { access: "history:compact", schema: compactHistorySchema },
-    async (request) => {
-      const { revision } = request.body;
-      const { result } = await request.caller.keyValues.write(
-        { kind: "compact", revision },
-        writeOptions(request, config),
-      );
-      return { revision: result.revision, oldest_revision: revision };
-    },
-  );
+  app.put("/api/kv/retention", plain("cluster:operate", setRetentionSchema), async (request) => {
+    const { body } = request;
+    const limits = {
+      revisionsMax: body.revisions_max,
+      ageMaxMs: body.age_max_ms,
+      bytesMax: body.bytes_max,
+    };
+    await request.caller.keyValues.write(
+      { kind: "set-retention", ...limits },
+      writeOptions(request, config),
+    );
+    // Whoever applied the write, this node has applied it too.
+    return historyBody(await request.caller.keyValues.history({ consistency: "local" }));
+  });
+  app.post("/api/kv/compact", plain("history:compact", compactHistorySchema), async (request) => {
+    const { revision } = request.body;
+    const { result } = await request.caller.keyValues.write(
+      { kind: "compact", revision },
+      writeOptions(request, config),
+    );
+    return { revision: result.revision, oldest_revision: revision };
+  });
 }
 
 function historyBody({ policy, ...history }: HistoryReading): HistoryBody {

@@ -3,8 +3,6 @@
 import {
   type Consistency,
   deleteSchema,
-  LIST_LIMIT_DEFAULT,
-  LIST_LIMIT_MAX,
   type RecordBody,
   readBodySchema,
   readPathSchema,
@@ -17,13 +15,13 @@ import {
   invalid,
   keyBytes,
   leaseId,
+  ON_KEY,
   oldKeyBytes,
-  quote,
   revisionOf,
 } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
-import { timeoutOf, writeOptions } from "../../schemas/request-options.ts";
+import { readOptions, writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { toFlags } from "../txn/transaction-input.ts";
 import { attachedTo, storedBody } from "./record-json.ts";
@@ -38,7 +36,7 @@ export function registerKvRoutes(app: TypedApp, context: RouteContext): void {
 function registerWrites(app: TypedApp, { config }: RouteContext): void {
   app.post(
     "/api/write",
-    { access: "credential", schema: writeSchema, bodyLimit: config.bodyLimitBytes },
+    { ...ON_KEY, schema: writeSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const { flags, key, lease, value, encoding = "utf-8" } = request.body;
       const put = {
@@ -52,7 +50,7 @@ function registerWrites(app: TypedApp, { config }: RouteContext): void {
       return { success: true, revision, index, term };
     },
   );
-  app.post("/api/delete", { access: "credential", schema: deleteSchema }, async (request) => {
+  app.post("/api/delete", { ...ON_KEY, schema: deleteSchema }, async (request) => {
     const { count, revision, index, term } = await deleteKeys(
       request.caller.keyValues,
       { keys: { key: oldKeyBytes(request.body.key) } },
@@ -62,26 +60,19 @@ function registerWrites(app: TypedApp, { config }: RouteContext): void {
   });
 }
 
-type ReadRequest = FastifyRequest<{ Querystring: { readonly timeout_ms?: string | undefined } }>;
-
 function registerReads(app: TypedApp, path: string, consistency: Consistency): void {
-  const read = (request: ReadRequest, key: string, revision?: number): Promise<RecordBody> =>
-    readKey(request.caller, key, {
-      consistency,
-      revision,
-      ticket: request.ticket,
-      timeoutMs: timeoutOf(request.query.timeout_ms),
-    });
+  const read = (request: FastifyRequest, key: string, revision?: number): Promise<RecordBody> =>
+    readKey(request.caller, key, Object.assign(readOptions(request, consistency), { revision }));
 
-  app.get(`${path}/*`, { access: "credential", schema: readPathSchema(consistency) }, (request) =>
+  app.get(`${path}/*`, { ...ON_KEY, schema: readPathSchema(consistency) }, (request) =>
     read(request, keyOf(request.params["*"], request.query.key)),
   );
-  app.get(path, { access: "credential", schema: readQuerySchema(consistency) }, (request) =>
+  app.get(path, { ...ON_KEY, schema: readQuerySchema(consistency) }, (request) =>
     read(request, request.query.key, revisionOf(request.query.revision)),
   );
   app.post(
     path,
-    { access: "credential", config: { onlyReads: true }, schema: readBodySchema(consistency) },
+    { ...ON_KEY, config: { onlyReads: true }, schema: readBodySchema(consistency) },
     (request) => read(request, request.body.key),
   );
 }
@@ -104,12 +95,4 @@ async function readKey(
     return { key, value: null, encoding: "utf-8", ...none };
   }
   return Object.assign(storedBody(key, record), attachedTo(record));
-}
-
-/** Parses `?limit=` of a list. */
-export function listLimit(text: string | undefined): number {
-  if (text === undefined) return LIST_LIMIT_DEFAULT;
-  const limit = /^\d{1,6}$/.test(text) ? Number(text) : Number.NaN;
-  if (limit >= 1 && limit <= LIST_LIMIT_MAX) return limit;
-  throw invalid(`limit must be an integer from 1 to ${LIST_LIMIT_MAX}, not ${quote(text)}`);
 }

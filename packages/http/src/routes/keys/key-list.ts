@@ -1,23 +1,22 @@
 /** The route that lists keys: page by page, as a stream, or only their number. */
-import { type ListBody, type ListQuery, listSchema } from "@caucus/api";
+import { LIST_LIMIT_DEFAULT, type ListBody, type ListQuery, listSchema } from "@caucus/api";
 import { compareBytes, type KeyRange, type ListOptions, onKeys } from "@caucus/node";
 import type { Server } from "@caucus/server";
 import { type Built, type ListSource, PagedList } from "@caucus/server/internal";
 import {
   firstAfter,
   invalid,
+  ON_KEY,
   oldKeyBytes,
   prefers,
   rangeOf,
-  recipientOf,
   revisionOf,
   sendLong,
 } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
-import { chosenReadOptions } from "../../schemas/request-options.ts";
+import { readOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { listLimit } from "./json-keys.ts";
 import { NDJSON_TYPE, streamOfLines } from "./list-stream.ts";
 import { JSON_PAGE } from "./record-json.ts";
 
@@ -25,9 +24,9 @@ const JSON_TYPE = "application/json; charset=utf-8";
 const BODY_START: Uint8Array = Buffer.from('{"entries":');
 
 export function registerKeyList(app: TypedApp, server: Server): void {
-  app.get("/api/kv", { access: "credential", schema: listSchema }, async (request, reply) => {
+  app.get("/api/kv", { ...ON_KEY, schema: listSchema }, async (request, reply) => {
     const { caller, headers, query } = request;
-    const limit = listLimit(query.limit);
+    const limit = Number(query.limit ?? LIST_LIMIT_DEFAULT);
     const isCounted = query.count_only === "true";
     const isStream =
       !isCounted &&
@@ -38,8 +37,7 @@ export function registerKeyList(app: TypedApp, server: Server): void {
     }
     const range = rangeOfQuery(query);
     const options: ListOptions = {
-      ...chosenReadOptions(query),
-      ticket: request.ticket,
+      ...readOptions(request),
       revision: revisionOf(query.revision),
       keysOnly: query.keys_only === "true",
     };
@@ -50,7 +48,7 @@ export function registerKeyList(app: TypedApp, server: Server): void {
       await sendPage(reply, server, { keyValues, range, options, encoding, limit });
     else {
       const list = new PagedList({ keyValues, range, options });
-      const count = await list.countRest(() => !reply.raw.closed);
+      const count = await list.countRest();
       reply.header(REVISION_HEADER, list.latest).type("application/json");
       return { entries: [], more: false, revision: list.revision, count } satisfies ListBody;
     }
@@ -60,28 +58,27 @@ export function registerKeyList(app: TypedApp, server: Server): void {
 
 async function sendPage(
   reply: FastifyReply,
-  { longAnswers }: Server,
+  server: Server,
   source: ListSource<Uint8Array>,
 ): Promise<void> {
-  const { caller, url } = reply.request;
+  const { context, url } = reply.request;
   const first = new PagedList(source);
-  const small = await first.whole();
-  if (small !== undefined) {
-    const body = Buffer.concat(bodyOf(first, small).pieces);
-    return void reply.header(REVISION_HEADER, first.latest).type(JSON_TYPE).send(body);
-  }
-  const answer = await longAnswers.get(recipientOf(reply), {
+  const small = await first.small();
+  if (small !== undefined)
+    return void reply
+      .header(REVISION_HEADER, first.latest)
+      .type(JSON_TYPE)
+      .send(Buffer.concat(bodyOf(first, small).pieces));
+  const response = await server.longResponses.get(context, {
+    permissions: [onKeys("read", source.range)],
     name: url,
     revision: first.latest,
-    isLong: true,
     async build(memory) {
       const list = new PagedList(source, memory);
-      const entries = await list.firstFilled();
-      return entries && bodyOf(list, entries);
+      return bodyOf(list, await list.onlyPage());
     },
   });
-  await caller.require([onKeys("read", source.range)]);
-  sendLong(reply.header(REVISION_HEADER, answer.built.revision).type(JSON_TYPE), answer);
+  sendLong(reply.header(REVISION_HEADER, response.built.revision).type(JSON_TYPE), response);
 }
 
 /** A `ListBody`. */
@@ -92,26 +89,24 @@ function bodyOf({ latest, next, revision }: PagedList<Uint8Array>, entries: Uint
 
 async function streamList(
   reply: FastifyReply,
-  { longAnswers }: Server,
+  server: Server,
   source: ListSource<Uint8Array>,
 ): Promise<void> {
   const { keyValues, options, range } = source;
   // This is the read barrier, and it keeps those without the right from waiting for memory.
   await keyValues.list(range, 1, { ...options, keysOnly: true });
-  const recipient = recipientOf(reply);
-  const answer = await longAnswers.get(recipient, {
-    isLong: true,
+  const { context } = reply.request;
+  const response = await server.longResponses.get(context, {
+    permissions: [onKeys("read", range)],
+    isStream: true,
     async build(memory) {
       const list = new PagedList(source, memory);
-      const rest = await list.pages();
-      return rest && { revision: list.latest, pieces: [], rest };
+      const pieces = await memory.gather(await list.pages(), 0);
+      return { revision: list.latest, ...pieces };
     },
   });
-  const { body, fail } = streamOfLines(answer);
-  // Each page is judged when it is read. The hold is for a client that has stopped reading.
-  const hold = reply.request.caller.hold([onKeys("read", range)], fail);
-  recipient.onClose(() => hold.release());
-  void reply.header(REVISION_HEADER, answer.built.revision).type(NDJSON_TYPE).send(body);
+  const body = streamOfLines(context, response);
+  void reply.header(REVISION_HEADER, response.built.revision).type(NDJSON_TYPE).send(body);
 }
 
 /** The keys that meet all of `prefix`, `from`, `to` and `after`. */

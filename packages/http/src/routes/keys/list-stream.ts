@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import type { LongAnswer } from "@caucus/server/internal";
+import type { LongResponse, RequestContext } from "@caucus/server/internal";
 import { problemOfThrown } from "@caucus/server/internal/http";
 
 export const NDJSON_TYPE = "application/x-ndjson";
@@ -8,18 +8,12 @@ export const NDJSON_TYPE = "application/x-ndjson";
 const PART_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
 
-export interface ListStream {
-  readonly body: Readable;
-  /** Ends the list after the lines that are on their way, with this error as its last line. */
-  fail(thrown: unknown): void;
-}
-
 /**
  * H43: streams a list, one record per line. If it can't be completed, the last line says why:
  * `{"error": …}`.
  */
-export function streamOfLines(answer: LongAnswer): ListStream {
-  let parts: AsyncGenerator<Uint8Array> | undefined = answer.parts(wholeLines);
+export function streamOfLines(context: RequestContext, response: LongResponse): Readable {
+  let parts: AsyncGenerator<Uint8Array> | undefined = response.parts(wholeLines);
   const end = (lastLine: string): void => {
     if (parts === undefined) return;
     parts = undefined;
@@ -37,7 +31,9 @@ export function streamOfLines(answer: LongAnswer): ListStream {
       }, fail);
     },
   });
-  return { body, fail };
+  context.deadlineMs = Number.POSITIVE_INFINITY;
+  context.onRevoked(fail);
+  return body;
 }
 
 /** An error can follow any part, so each ends with a line. */

@@ -36,12 +36,13 @@ export function waitOf({ after_revision, revision, wait }: WaitQuery): Wait | un
 /** H46: waits as {@link waitForChange} does, for a read with these options. */
 export async function longPoll(
   server: Server,
-  { raw, request: { caller } }: FastifyReply,
+  reply: FastifyReply,
   range: KeyRange,
   rules: Wait & ReadOptions,
 ): Promise<void> {
   const { revision = 0, waitMs } = rules;
-  await server.waits.run(raw, rules, async (signal) => {
+  const { caller } = reply.request;
+  await server.waits.run(reply, rules, async (signal) => {
     await caller.require([onKeys("read", range)]);
     await waitForChange(caller.keyValues, range, { revision, waitMs, signal });
   });

@@ -1,22 +1,18 @@
 /** The routes for the quotas of prefixes. They need no secret. */
 import { type FromSchema, listQuotasSchema, setQuotaSchema } from "@caucus/api";
 import type { Quota } from "@caucus/node";
-import { rangeOf } from "@caucus/server/internal/http";
-import { timeoutOptions } from "../../schemas/request-options.ts";
+import { plain, rangeOf } from "@caucus/server/internal/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 export function registerQuotaRoutes(app: TypedApp): void {
-  app.get(
-    "/api/quotas",
-    { access: "cluster:view", schema: listQuotasSchema },
-    async ({ caller, query }) =>
-      quotasBody(await caller.keyValues.quotas(timeoutOptions(query.timeout_ms))),
+  app.get("/api/quotas", plain("cluster:view", listQuotasSchema), async ({ caller, context }) =>
+    quotasBody(await caller.keyValues.quotas(context.options)),
   );
-  app.put("/api/quotas", { access: "cluster:operate", schema: setQuotaSchema }, async (request) => {
-    const { body, caller, query } = request;
+  app.put("/api/quotas", plain("cluster:operate", setQuotaSchema), async (request) => {
+    const { body, caller, context } = request;
     const { bytes_max: bytesMax = 0, keys_max: keysMax = 0 } = body;
     const prefix = rangeOf(body.prefix, undefined).from;
-    const options = timeoutOptions(query.timeout_ms);
+    const options = context.options;
     // Each entry counts some of the keys that exist already.
     for (let isCounted = false; !isCounted; ) {
       const { result } = await caller.keyValues.write(

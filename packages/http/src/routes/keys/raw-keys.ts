@@ -23,9 +23,11 @@ import {
 } from "@caucus/node";
 import {
   acceptAnyBytes,
+  integerOf,
   invalid,
   keyBytes,
   leaseId,
+  ON_KEY,
   oldKeyBytes,
   prefers,
   problemOf,
@@ -35,9 +37,9 @@ import {
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
 import type { RouteContext } from "../../route-context.ts";
-import { chosenReadOptions, writeOptions } from "../../schemas/request-options.ts";
+import { readOptions, writeOptions } from "../../schemas/request-options.ts";
 import type { SchemaTypes, TypedApp } from "../../schemas/schema-types.ts";
-import { checkTtl } from "../locks/leases.ts";
+import { LEASE_TTL_MS } from "../locks/leases.ts";
 import { keyOf } from "./json-keys.ts";
 import { longPoll, waitOf } from "./long-poll.ts";
 import { storedBody } from "./record-json.ts";
@@ -60,13 +62,12 @@ export async function registerKeyRoutes(app: TypedApp, context: RouteContext): P
 }
 
 function registerRead(app: TypedApp, { server }: RouteContext): void {
-  app.get(PATH, { access: "credential", schema: getKeySchema }, async (request, reply) => {
+  app.get(PATH, { ...ON_KEY, kind: "wait", schema: getKeySchema }, async (request, reply) => {
     const { caller, params, query } = request;
     const { keyValues } = caller;
     const key = keyAt(params["*"], query.key);
     const revision = revisionOf(query.revision);
-    const { consistency = "linearizable", maxStaleMs, timeoutMs } = chosenReadOptions(query);
-    const options = { consistency, maxStaleMs, timeoutMs, revision, ticket: request.ticket };
+    const options = Object.assign(readOptions(request), { revision });
     const bytes = oldKeyBytes(key);
     const wait = waitOf(query);
     const match = matchOf(request.headers);
@@ -130,27 +131,21 @@ function setEtag(reply: FastifyReply, modRevision: number): void {
 
 function registerWrites(app: TypedApp, context: RouteContext): void {
   const bodyLimit = Math.min(VALUE_BYTES_MAX, context.config.bodyLimitBytes);
-  app.put(
-    PATH,
-    { access: "credential", schema: putKeySchema, bodyLimit },
-    async (request, reply) => {
-      const { body, params, query } = request;
-      const key = keyBytes(keyAt(params["*"], query.key));
-      // Without a body, there is nothing to parse.
-      const value = body instanceof Uint8Array ? body : new Uint8Array(0);
-      const { lease, ttlMs } = leaseOf(query);
-      const written = await write(context, request, key, (conditions, options) =>
-        putKey(request.caller.keyValues, { key, value, lease, ttlMs, conditions }, options),
-      );
-      if ("current" in written) return refuse(reply, written.current);
-      const { index, lease: owner, revision, term } = written;
-      setEtag(reply, revision);
-      return owner === 0n
-        ? { revision, index, term }
-        : { revision, index, term, lease: `${owner}` };
-    },
-  );
-  app.delete(PATH, { access: "credential", schema: deleteKeySchema }, async (request, reply) => {
+  app.put(PATH, { ...ON_KEY, schema: putKeySchema, bodyLimit }, async (request, reply) => {
+    const { body, params, query } = request;
+    const key = keyBytes(keyAt(params["*"], query.key));
+    // Without a body, there is nothing to parse.
+    const value = body instanceof Uint8Array ? body : new Uint8Array(0);
+    const { lease, ttlMs } = leaseOf(query);
+    const written = await write(context, request, key, (conditions, options) =>
+      putKey(request.caller.keyValues, { key, value, lease, ttlMs, conditions }, options),
+    );
+    if ("current" in written) return refuse(reply, written.current);
+    const { index, lease: owner, revision, term } = written;
+    setEtag(reply, revision);
+    return owner === 0n ? { revision, index, term } : { revision, index, term, lease: `${owner}` };
+  });
+  app.delete(PATH, { ...ON_KEY, schema: deleteKeySchema }, async (request, reply) => {
     const key = oldKeyBytes(keyAt(request.params["*"], request.query.key));
     const written = await write(context, request, key, (conditions, options) =>
       deleteKeys(request.caller.keyValues, { keys: { key }, conditions }, options),
@@ -204,10 +199,10 @@ type PutQuery = FromSchema<typeof putKeySchema.querystring>;
 
 function leaseOf({ lease, ttl_ms }: PutQuery): Required<Pick<KeyPut, "lease" | "ttlMs">> {
   const id = lease === undefined ? 0n : leaseId(lease, "lease");
-  if (ttl_ms === undefined) return { lease: id, ttlMs: undefined };
-  const ttlMs = /^\d{1,13}$/.test(ttl_ms) ? Number(ttl_ms) : Number.NaN;
-  checkTtl(ttlMs, ttl_ms);
-  return { lease: id, ttlMs };
+  return {
+    lease: id,
+    ttlMs: ttl_ms === undefined ? undefined : integerOf("ttl_ms", ttl_ms, LEASE_TTL_MS),
+  };
 }
 
 function keyAt(path: string, query: string | undefined): string {

@@ -12,12 +12,12 @@ import {
   invalid,
   leaseId,
   lockBytes,
+  ON_KEY,
   positiveInteger,
   prefers,
   problemOfThrown,
 } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { longPoll, waitOf } from "../keys/long-poll.ts";
 import { textOrBase64 } from "../keys/record-json.ts";
@@ -31,15 +31,15 @@ export function registerLockRoutes(app: TypedApp, server: Server): void {
     registerShow(app, kind, server);
     app.delete(
       `/api/${kind}/:name`,
-      { access: "credential", schema: releaseSchema(kind) },
-      async ({ params, query, caller }) => {
+      { ...ON_KEY, schema: releaseSchema(kind) },
+      async ({ caller, context, params, query }) => {
         const claim = {
           lock: lockBytes(params.name),
           token: positiveInteger("token", query.token),
         };
         const { result } = await caller.keyValues.write(
           { kind: "release-lock", ...claim, lease: leaseId(query.lease, "lease") },
-          timeoutOptions(query.timeout_ms),
+          context.options,
         );
         return { revision: result.revision };
       },
@@ -47,12 +47,12 @@ export function registerLockRoutes(app: TypedApp, server: Server): void {
   }
   app.put(
     "/api/elections/:name",
-    { access: "credential", schema: proclaimSchema },
-    async ({ body, params, query, caller }) => {
+    { ...ON_KEY, schema: proclaimSchema },
+    async ({ body, caller, context, params, query }) => {
       const claim = { lock: lockBytes(params.name), token: positiveInteger("token", query.token) };
       const { result } = await caller.keyValues.write(
         { kind: "proclaim", ...claim, value: claimValue(body.value) },
-        timeoutOptions(query.timeout_ms),
+        context.options,
       );
       return { revision: result.revision };
     },
@@ -61,25 +61,24 @@ export function registerLockRoutes(app: TypedApp, server: Server): void {
 
 function registerAcquire(app: TypedApp, kind: LockKind, locks: Server["locks"]): void {
   const options = {
-    access: "credential",
+    ...ON_KEY,
+    kind: "wait",
     schema: acquireSchema(kind),
     preValidation: requireLease,
   } as const;
   app.post(`/api/${kind}/:name`, options, async (request, reply) => {
-    const { body, caller, headers, params, query, raw } = request;
+    const { body, caller, context, headers, params, query } = request;
     const isStream = prefers(headers.accept, "text/event-stream", "application/json");
     const waitMs = waitOf(query)?.waitMs;
     const command = acquireOf({ ...body, ...params }, isStream || waitMs !== undefined);
-    const gone = new AbortController();
-    reply.raw.once("close", () => gone.abort());
-    if (raw.socket.destroyed) gone.abort();
+    const { timeoutMs } = context.options;
     const wanted = {
       caller,
       command,
+      context,
       waitMs,
-      gone: gone.signal,
-      socket: reply.request.raw.socket,
-      ...timeoutOptions(query.timeout_ms),
+      gone: context.signal,
+      timeoutMs,
     };
     if (isStream) return streamClaim(reply, locks, wanted);
     const claim = await locks.acquire({ ...wanted, queued: () => {} });
@@ -127,11 +126,11 @@ async function streamClaim(
 function registerShow(app: TypedApp, kind: LockKind, server: Server): void {
   app.get(
     `/api/${kind}/:name`,
-    { access: "credential", schema: showLockSchema(kind) },
+    { ...ON_KEY, kind: "wait", schema: showLockSchema(kind) },
     async (request, reply) => {
-      const { caller, params, query } = request;
+      const { caller, context, params, query } = request;
       const lock = lockBytes(params.name);
-      const options = timeoutOptions(query.timeout_ms);
+      const { options } = context;
       const wait = waitOf(query);
       if (wait !== undefined) {
         const revision = wait.revision ?? (await caller.keyValues.getLock(lock, options)).revision;

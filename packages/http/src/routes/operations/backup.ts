@@ -1,5 +1,6 @@
 import { backupSchema, backupStatusSchema } from "@caucus/api";
-import { backupsOf, type RouteReply, sendBackup } from "@caucus/server/internal/http";
+import { openBackup } from "@caucus/server/internal";
+import { backupsOf, plain, type RouteReply, sendBackup } from "@caucus/server/internal/http";
 import type { HttpServerConfig } from "../../options.ts";
 import { readOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -7,33 +8,27 @@ import type { TypedApp } from "../../schemas/schema-types.ts";
 export function registerBackupRoutes(app: TypedApp, config: HttpServerConfig): void {
   app.get(
     "/api/backup",
-    { access: "backup", schema: backupSchema, exposeHeadRoute: false },
-    async ({ query }, reply) => {
-      const backup = await backupsOf(config).open(
-        readOptions(query.consistency ?? "linearizable", query.timeout_ms),
-      );
+    { access: "backup", kind: "plain", schema: backupSchema, exposeHeadRoute: false },
+    async (request, reply) => {
+      const backup = await openBackup(request.context, config, readOptions(request));
       sendBackup(reply as RouteReply, backup, config);
       return reply;
     },
   );
-  app.get(
-    "/api/backup/status",
-    { access: "cluster:view", schema: backupStatusSchema },
-    async () => {
-      const status = backupsOf(config).status();
-      const { bytes, error, failures, file, revision } = status;
-      return {
-        every_ms: status.everyMs,
-        succeeded_at_ms: status.succeededAtMs,
-        node_id: status.label,
-        verified_at_ms: status.verifiedAtMs,
-        downloaded_at_ms: status.downloadedAtMs,
-        file,
-        revision,
-        bytes,
-        failures,
-        error,
-      };
-    },
-  );
+  app.get("/api/backup/status", plain("cluster:view", backupStatusSchema), async () => {
+    const status = backupsOf(config).status();
+    const { bytes, error, failures, file, revision } = status;
+    return {
+      every_ms: status.everyMs,
+      succeeded_at_ms: status.succeededAtMs,
+      node_id: status.label,
+      verified_at_ms: status.verifiedAtMs,
+      downloaded_at_ms: status.downloadedAtMs,
+      file,
+      revision,
+      bytes,
+      failures,
+      error,
+    };
+  });
 }

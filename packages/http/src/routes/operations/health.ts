@@ -11,6 +11,8 @@ import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
+const PROBE = { access: "public", kind: "probe", servedBy: "node" } as const;
+
 const OPEN_GOSSIP =
   "because of --gossip-seal, whoever reaches this node over UDP can read and forge gossip";
 const CUT_OFF =
@@ -22,21 +24,23 @@ export function registerHealthRoutes(
   app: TypedApp,
   { config, connections, forwarder, gate, node }: RouteContext,
 ): void {
-  app.get("/health", { access: "cluster:view", schema: healthSchema }, async (_request, reply) =>
-    sendHealth(node, reply),
+  app.get(
+    "/health",
+    { ...PROBE, access: "cluster:view", schema: healthSchema },
+    async (_request, reply) => sendHealth(node, reply),
   );
   // `/healthz` is the name that older probes use.
   for (const path of ["/livez", "/healthz"]) {
-    app.get(path, { access: "public", schema: livezSchema }, async (_request, reply) => {
+    app.get(path, { ...PROBE, schema: livezSchema }, async (_request, reply) => {
       const { isPoisoned } = node;
       return reply.code(isPoisoned ? 503 : 200).send({ status: isPoisoned ? "poisoned" : "ok" });
     });
   }
-  app.get("/leader", { access: "public", schema: leaderSchema }, async (_request, reply) => {
+  app.get("/leader", { ...PROBE, schema: leaderSchema }, async (_request, reply) => {
     const isLeader = await node.confirmLeadership();
     return reply.code(isLeader ? 200 : 503).send({ is_leader: isLeader });
   });
-  app.get("/readyz", { access: "public", schema: readyzSchema }, async (request, reply) => {
+  app.get("/readyz", { ...PROBE, schema: readyzSchema }, async (request, reply) => {
     const { isReady: isNodeReady, reasons } = node.readiness();
     const registry = config.registry?.registry;
     const servesNothing = forwarder?.hasMember === false && registry?.isLoaded !== true;

@@ -9,7 +9,7 @@ import {
 } from "@caucus/api";
 import { holdsSecret } from "@caucus/base";
 import { type Caller, onKeys, prefixEnd } from "@caucus/node";
-import { may, SUM_USAGE, TRAFFIC_ROWS_MAX, type UsageRow } from "@caucus/node/internal";
+import { may, SUM_USAGE, type UsageRow } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
 import {
   ADDRESS_PREFIX,
@@ -18,16 +18,16 @@ import {
   mergeRows,
   sumOfRows,
 } from "@caucus/server/internal";
-import { invalid, quote, rangeOf } from "@caucus/server/internal/http";
-import { timeoutOptions } from "../../schemas/request-options.ts";
+import { invalid, ON_KEY, plain, rangeOf } from "@caucus/server/internal/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
+const ROWS_DEFAULT = 20;
 const access = "cluster:operate";
 
 export function registerLoadRoutes(app: TypedApp, { anybody, member }: Server): void {
-  app.get("/api/top", { access, schema: topSchema }, async ({ caller, query }) => {
+  app.get("/api/top", plain(access, topSchema), async ({ caller, query }) => {
     const { depth = "2", sort = "calls" } = query;
-    const limit = limitOf(query.limit);
+    const limit = Number(query.limit ?? ROWS_DEFAULT);
     const surveys = await member.surveyTraffic({ depth: Number(depth), sort });
     const reports = surveys.flatMap(({ report }) => report?.traffic ?? []);
     const callers = mergeRows(
@@ -55,51 +55,43 @@ export function registerLoadRoutes(app: TypedApp, { anybody, member }: Server): 
         ),
     };
   });
-  app.get(
-    "/api/usage",
-    { access: "credential", schema: usageSchema },
-    async ({ caller, query, ticket }) => {
-      const { depth = "1", prefix = "" } = query;
-      const asked = { prefix, depth: Number(depth), limit: limitOf(query.limit) };
-      const range = rangeOf(prefix, undefined);
-      const options = { ...timeoutOptions(query.timeout_ms), range, ticket };
-      const { prefixes, total } = await caller.keyValues.runTask(SUM_USAGE, asked, options);
-      return { total: usageBody(total), prefixes: prefixes.map(usageBody) };
-    },
-  );
+  app.get("/api/usage", { ...ON_KEY, schema: usageSchema }, async ({ caller, context, query }) => {
+    const { depth = "1", prefix = "" } = query;
+    const asked = { prefix, depth: Number(depth), limit: Number(query.limit ?? ROWS_DEFAULT) };
+    const range = rangeOf(prefix, undefined);
+    const options = { ...context.options, range };
+    const { prefixes, total } = await caller.keyValues.runTask(SUM_USAGE, asked, options);
+    return { total: usageBody(total), prefixes: prefixes.map(usageBody) };
+  });
   const list = (): FromSchema<(typeof listThrottlesSchema.response)[200]> => ({
     throttles: member.throttles().map((each) => ({
       caller: each.caller,
       calls_per_second: each.callsPerSecond,
     })),
   });
-  app.get("/api/throttles", { access, schema: listThrottlesSchema }, async ({ caller, query }) => {
-    await caller.keyValues.history(timeoutOptions(query.timeout_ms));
+  app.get("/api/throttles", plain(access, listThrottlesSchema), async ({ caller, context }) => {
+    await caller.keyValues.history(context.options);
     return list();
   });
-  app.put(
-    "/api/throttles",
-    { access, schema: setThrottleSchema },
-    async ({ body, caller, query }) => {
-      const [name, callsPerSecond] = [callerName(body.caller), body.calls_per_second];
-      if (anybody !== undefined && callsPerSecond > 0 && !name.startsWith(ADDRESS_PREFIX))
-        throw invalid(
-          "a cluster without a secret has no users, so caller must be like address:10.0.0.7",
-        );
-      await caller.keyValues.write(
-        { kind: "set-throttle", caller: name, callsPerSecond },
-        timeoutOptions(query.timeout_ms),
+  app.put("/api/throttles", plain(access, setThrottleSchema), async ({ body, caller, context }) => {
+    const [name, callsPerSecond] = [callerName(body.caller), body.calls_per_second];
+    if (anybody !== undefined && callsPerSecond > 0 && !name.startsWith(ADDRESS_PREFIX))
+      throw invalid(
+        "a cluster without a secret has no users, so caller must be like address:10.0.0.7",
       );
-      return list();
-    },
-  );
+    await caller.keyValues.write(
+      { kind: "set-throttle", caller: name, callsPerSecond },
+      context.options,
+    );
+    return list();
+  });
 }
 
 function mayRead(caller: Caller, prefix: Uint8Array): boolean {
   return may(caller, onKeys("read", { from: prefix, to: prefixEnd(prefix) }));
 }
 
-/** Spells an address as tickets do. The error does not repeat the text, which may be a token's secret. */
+/** Spells an address as `caucus top` does. The error does not repeat the text, which may be a token's secret. */
 function callerName(text: string): string {
   if (/^(root|(token|cert|jwt|user|consul):\P{Cs}+)$/u.test(text) && !holdsSecret(text))
     return text;
@@ -110,11 +102,6 @@ function callerName(text: string): string {
     );
   const family = isIP(address) === 4 ? "ipv4" : "ipv6";
   return addressCaller(clientNetwork(new SocketAddress({ address, family }).address));
-}
-
-function limitOf(text = "20"): number {
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= TRAFFIC_ROWS_MAX) return Number(text);
-  throw invalid(`limit must be an integer from 1 to ${TRAFFIC_ROWS_MAX}, not ${quote(text)}`);
 }
 
 function usageBody({

@@ -6,7 +6,7 @@ import {
 } from "@caucus/api";
 import type { NodeStatus } from "@caucus/node";
 import { PROMETHEUS_TYPE } from "@caucus/server";
-import { ABOUT_NODE, prefers, raftStatus } from "@caucus/server/internal/http";
+import { ofNode, prefers, raftStatus } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -18,10 +18,11 @@ export function registerMetricsRoutes(
   { config, node, server }: RouteContext,
   json: (status: NodeStatus) => MetricsBody,
 ): void {
+  const probe = { access: "metrics", kind: "probe", servedBy: "node" } as const;
   const prometheus = new SharedAnswer(config.slices, () => server.metrics.text());
   app.get(
     "/metrics",
-    { access: "metrics", schema: chosenMetricsSchema },
+    { ...probe, schema: chosenMetricsSchema },
     async ({ headers, query }, reply) => {
       reply.header("vary", "Accept");
       const format = query.format ?? formatOf(headers.accept ?? "");
@@ -30,16 +31,11 @@ export function registerMetricsRoutes(
     },
   );
   // The program `gossip-and-raft` serves its metrics at this path.
-  app.post(
-    "/api/metrics",
-    { access: "metrics", schema: metricsSchema, config: ABOUT_NODE },
-    async (_request, reply) =>
-      reply.type("application/json; charset=utf-8").send(json(raftStatus(node))),
+  app.post("/api/metrics", ofNode("metrics", metricsSchema), async (_request, reply) =>
+    reply.type("application/json; charset=utf-8").send(json(raftStatus(node))),
   );
-  app.get(
-    "/metrics/prometheus",
-    { access: "metrics", schema: prometheusSchema },
-    async (_request, reply) => sendPrometheus(prometheus, reply),
+  app.get("/metrics/prometheus", { ...probe, schema: prometheusSchema }, async (_request, reply) =>
+    sendPrometheus(prometheus, reply),
   );
 }
 

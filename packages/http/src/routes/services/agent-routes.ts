@@ -1,4 +1,5 @@
 /** The routes through which agents take part in the registry. Members answer them. */
+
 import {
   registryCommandSchema,
   registryFeedSchema,
@@ -7,8 +8,9 @@ import {
   registryPresenceSchema,
 } from "@caucus/api";
 import { toHave } from "@caucus/node";
+import { may } from "@caucus/node/internal";
 import { FEED_PAGE } from "@caucus/registry";
-import { invalid, sourceOf } from "@caucus/server/internal/http";
+import { sourceOf } from "@caucus/server/internal/http";
 import { cursorIn } from "../../relay/agent-calls.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -17,6 +19,8 @@ import { judgeRemoteChecks } from "./remote-checks.ts";
 
 const COMMAND_BYTES_MAX: number = 512 * 1_024;
 const access = "registry:node";
+/** The commands that carry heartbeats and the results of checks. */
+const REPORTS: readonly string[] = ["set-check", "report-checks"];
 const RELAYED = { isAskedByAgents: true } as const;
 const FOR_CLIENTS = { ...RELAYED, isForClients: true } as const;
 
@@ -25,11 +29,10 @@ export function registerAgentRoutes(app: TypedApp, context: RouteContext): void 
   const encoded = new WeakMap<object, string>();
   app.get(
     "/api/registry/feed",
-    { access, schema: registryFeedSchema },
+    { access, kind: "wait", schema: registryFeedSchema },
     async ({ caller, query }) => {
       const { feed } = sourceOf(config);
       const known = query.rights_version === undefined ? undefined : Number(query.rights_version);
-      if (Number.isNaN(known)) throw invalid("rights_version must be an integer");
       const read = await feed.read(cursorIn(query.cursor), waitOf(query)?.waitMs ?? 0, known);
       // The right may have ended during the wait.
       await caller.require([toHave(access)]);
@@ -40,14 +43,14 @@ export function registerAgentRoutes(app: TypedApp, context: RouteContext): void 
   );
   app.get(
     "/api/registry/index",
-    { access, config: RELAYED, schema: registryIndexSchema },
+    { access, kind: "plain", config: RELAYED, schema: registryIndexSchema },
     async () => ({
       index: await sourceOf(config).feed.latestIndex(),
     }),
   );
   app.post(
     "/api/registry/presence",
-    { access, config: RELAYED, schema: registryPresenceSchema },
+    { access, kind: "renewal", config: RELAYED, schema: registryPresenceSchema },
     async ({ body, caller }) => {
       const { feed, link } = sourceOf(config);
       feed.cluster();
@@ -59,6 +62,7 @@ export function registerAgentRoutes(app: TypedApp, context: RouteContext): void 
     "/api/registry/commands",
     {
       access: "credential",
+      kind: "renewal",
       config: FOR_CLIENTS,
       schema: registryCommandSchema,
       bodyLimit: COMMAND_BYTES_MAX,
@@ -68,12 +72,20 @@ export function registerAgentRoutes(app: TypedApp, context: RouteContext): void 
       const source = sourceOf(config);
       const command = source.commandIn(Buffer.from(body.command, "base64"));
       await judgeRemoteChecks(request, command, context);
+      // H241: a client's registration is throttled as it would be at a member.
+      if (!REPORTS.includes(command.kind) && !may(caller, toHave(access))) {
+        await new Promise<void>((resolve, reject) =>
+          context.server.admission.throttle(request.context, (refusal) =>
+            refusal ? reject(refusal) : resolve(),
+          ),
+        );
+      }
       return { index: await source.userOf(caller).write(command) };
     },
   );
   app.get(
     "/api/registry/grants",
-    { access: "credential", config: FOR_CLIENTS, schema: registryGrantsSchema },
+    { access: "credential", kind: "renewal", config: FOR_CLIENTS, schema: registryGrantsSchema },
     async ({ caller, query: { role } }) => {
       const source = sourceOf(config);
       await caller.require(role === undefined ? [] : [toHave(access)]);

@@ -1,19 +1,19 @@
 import { serviceHistorySchema } from "@caucus/api";
 import { foldCase, type RegistryEvent } from "@caucus/registry";
-import { positiveInteger, sourceOf } from "@caucus/server/internal/http";
+import { plain, positiveInteger, sourceOf } from "@caucus/server/internal/http";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { visibleOn } from "./node-routes.ts";
-import { limitOf, Reading, type Steps } from "./reading.ts";
+import { Reading, type Steps } from "./reading.ts";
 
 const USUAL_LIMIT = 100;
 
 /** Only members have the events, so an agent passes this route on. */
 export function registerHistoryRoute(app: TypedApp, config: HttpServerConfig): void {
-  const options = { access: "credential", schema: serviceHistorySchema } as const;
+  const options = plain("credential", serviceHistorySchema);
   app.get("/api/registry/history", options, async (request, reply) => {
     const { before, node, service } = request.query;
-    const limit = limitOf(request.query.limit, USUAL_LIMIT);
+    const limit = Number(request.query.limit ?? USUAL_LIMIT);
     const end = before === undefined ? Number.POSITIVE_INFINITY : positiveInteger("before", before);
     const reading = new Reading(request, config, service === undefined ? [] : [service]);
     await reading.begin(request.query);

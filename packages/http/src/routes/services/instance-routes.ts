@@ -51,18 +51,22 @@ export function registerInstanceRoutes(app: TypedApp, config: HttpServerConfig):
     await writes.deregister(instance, request.query.reason);
     return indexOf(registry);
   });
-  app.post(`${PATH}/heartbeat`, { ...withBody, schema: heartbeatSchema }, async (request) => {
-    const { check, output = "", status = "passing" } = request.body;
-    const { nodeName } = registryOf(config).registry;
-    if (foldCase(request.query.node ?? nodeName) !== nodeName) {
-      const message = `a heartbeat counts only on the node of its instance, and this is node ${nodeName}`;
-      throw new CaucusError("not_found", message, NOT_APPLIED);
-    }
-    const { instance, registry, writes } = await find(request, config);
-    const result = { status, output: clipOutput(output) };
-    await writes.heartbeat(instance.id, ttlCheckOf(instance, check), result);
-    return { maintenance: instance.maintenance ?? null, cut_off: registry.isCutOff };
-  });
+  app.post(
+    `${PATH}/heartbeat`,
+    { ...withBody, kind: "renewal", schema: heartbeatSchema },
+    async (request) => {
+      const { check, output = "", status = "passing" } = request.body;
+      const { nodeName } = registryOf(config).registry;
+      if (foldCase(request.query.node ?? nodeName) !== nodeName) {
+        const message = `a heartbeat counts only on the node of its instance, and this is node ${nodeName}`;
+        throw new CaucusError("not_found", message, NOT_APPLIED);
+      }
+      const { instance, registry, writes } = await find(request, config);
+      const result = { status, output: clipOutput(output) };
+      await writes.heartbeat(instance.id, ttlCheckOf(instance, check), result);
+      return { maintenance: instance.maintenance ?? null, cut_off: registry.isCutOff };
+    },
+  );
   const maintenance = `${PATH}/maintenance`;
   app.put(maintenance, { ...withBody, schema: beginMaintenanceSchema }, async (request) => {
     const { instance, registry, writes } = await find(request, config);

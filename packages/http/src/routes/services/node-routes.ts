@@ -5,6 +5,7 @@ import {
   listNodesSchema,
   ownNodeSchema,
   removeNodeSchema,
+  SERVICE_PAGE_MAX,
   showNodeSchema,
 } from "@caucus/api";
 import { CaucusError, compareTexts } from "@caucus/base";
@@ -14,7 +15,7 @@ import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { BODY_IS_OPTIONAL, indexOf } from "./instance-routes.ts";
-import { from, limitOf, Reading, type Steps } from "./reading.ts";
+import { from, Reading, type Steps } from "./reading.ts";
 import { instanceBody, nodeBody } from "./service-bodies.ts";
 
 const NODES = "/api/registry/nodes";
@@ -27,7 +28,10 @@ export function registerNodeReads(app: TypedApp, config: HttpServerConfig): void
     return { name: registry.nodeName, cut_off: registry.isCutOff };
   });
   app.get(NODES, { ...OF_REGISTRY, schema: listNodesSchema }, async (request, reply) => {
-    const [after, limit] = [foldCase(request.query.after ?? ""), limitOf(request.query.limit)];
+    const [after, limit] = [
+      foldCase(request.query.after ?? ""),
+      Number(request.query.limit ?? SERVICE_PAGE_MAX),
+    ];
     const reading = new Reading(request, config);
     await reading.begin(request.query);
     const { registry } = reading;
@@ -43,7 +47,10 @@ export function registerNodeReads(app: TypedApp, config: HttpServerConfig): void
   });
   app.get(PATH, { ...OF_REGISTRY, schema: showNodeSchema }, async (request, reply) => {
     const { after = "", compact } = request.query;
-    const [name, limit] = [foldCase(request.params.node), limitOf(request.query.limit)];
+    const [name, limit] = [
+      foldCase(request.params.node),
+      Number(request.query.limit ?? SERVICE_PAGE_MAX),
+    ];
     const reading = new Reading(request, config);
     await reading.begin(request.query);
     const { registry } = reading;

@@ -1,10 +1,10 @@
 /** One client's read of the registry, in turns that leave the event loop to others. */
-import { SERVICE_PAGE_MAX, SERVICES_NAMED_MAX } from "@caucus/api";
+import { SERVICES_NAMED_MAX } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import { foldCase, type Registry, type RegistryUser, type ServiceEntry } from "@caucus/registry";
-import type { Ticket } from "@caucus/server/internal";
-import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import type { RequestContext } from "@caucus/server/internal";
+import { invalid, registryOf, userOf } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
 
@@ -29,7 +29,7 @@ export class Reading {
   readonly registry: Registry;
   readonly user: RegistryUser;
   readonly #slices: TimeSlices;
-  readonly #ticket: Ticket;
+  readonly #context: RequestContext;
   /** The services that the client has named, and so must be allowed to discover. */
   readonly #named: readonly string[];
   #may: Awaited<ReturnType<RegistryUser["rights"]>> = () => false;
@@ -40,7 +40,7 @@ export class Reading {
     this.registry = registryOf(config).registry;
     this.user = userOf(request, config);
     this.#slices = config.slices;
-    this.#ticket = request.ticket;
+    this.#context = request.context;
     this.#named = named;
   }
 
@@ -69,7 +69,7 @@ export class Reading {
     count: number,
     length: number,
   ): Promise<{ texts: string[]; isDone: boolean }> {
-    const taken = await this.#slices.callFor(this.#ticket, "long", () => {
+    const taken = await this.#slices.callFor(this.#context, "long", () => {
       const texts: string[] = [];
       const endMs = performance.now() + TURN_MS;
       for (let left = length; left > 0 && texts.length < count; ) {
@@ -87,18 +87,14 @@ export class Reading {
 
   /** Answers with one page of JSON texts in `field`, `more`, and the fields of `head`. */
   async sendPage(reply: FastifyReply, page: Page, steps: Steps): Promise<FastifyReply> {
-    const text = await this.#pageText(reply, page, steps);
+    const text = await this.#pageText(page, steps);
     return reply.type(JSON_TYPE).send(text);
   }
 
-  async #pageText(
-    reply: FastifyReply,
-    { field, head, limit }: Page,
-    steps: Steps,
-  ): Promise<string> {
+  async #pageText({ field, head, limit }: Page, steps: Steps): Promise<string> {
     const items: string[] = [];
     let [length, hasMore] = [0, false];
-    for (let isDone = false; !isDone && !hasMore && !reply.raw.destroyed; ) {
+    for (let isDone = false; !isDone && !hasMore && this.#context.isOpen; ) {
       const turn = await this.turn(steps, limit + 1 - items.length, PAGE_LENGTH);
       for (const text of turn.texts) {
         hasMore ||= items.length === limit || length >= PAGE_LENGTH;
@@ -128,12 +124,6 @@ export function* from<Item>(
     else low = middle + 1;
   }
   for (; low < items.length; low++) yield items[low] as Item;
-}
-
-export function limitOf(text: string | undefined, usual: number = SERVICE_PAGE_MAX): number {
-  const limit = text === undefined ? usual : /^\d{1,4}$/.test(text) ? Number(text) : 0;
-  if (limit >= 1 && limit <= SERVICE_PAGE_MAX) return limit;
-  throw invalid(`limit must be an integer from 1 to ${SERVICE_PAGE_MAX}, not ${quote(text)}`);
 }
 
 /** In lower case and in order. */

@@ -1,5 +1,5 @@
 /** The list of services, and the instances of one. Both can wait for a change. */
-import { listServicesSchema, showServiceSchema } from "@caucus/api";
+import { listServicesSchema, SERVICE_PAGE_MAX, showServiceSchema } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import { foldCase, type ServiceEntry, type Topic } from "@caucus/registry";
 import { invalid, OF_REGISTRY, quote } from "@caucus/server/internal/http";
@@ -7,7 +7,7 @@ import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { waitOf } from "../keys/long-poll.ts";
-import { from, limitOf, Reading, type Steps, tagFilter } from "./reading.ts";
+import { from, Reading, type Steps, tagFilter } from "./reading.ts";
 import { instanceBody, serviceBody } from "./service-bodies.ts";
 
 /** Gossip changes what is available without raising an index, perhaps between two reads. */
@@ -31,11 +31,11 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
   const wait = longPolls(context);
   app.get(
     "/api/services",
-    { ...OF_REGISTRY, schema: listServicesSchema },
+    { ...OF_REGISTRY, kind: "wait", schema: listServicesSchema },
     async (request, reply) => {
       const { query } = request;
       const [after, prefix] = [foldCase(query.after ?? ""), foldCase(query.prefix ?? "")];
-      const limit = limitOf(query.limit);
+      const limit = Number(query.limit ?? SERVICE_PAGE_MAX);
       const reading = new Reading(request, config);
       await reading.begin(query);
       await wait(reading, "health", query, reply);
@@ -59,10 +59,10 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
 
   app.get(
     "/api/services/:name",
-    { ...OF_REGISTRY, schema: showServiceSchema },
+    { ...OF_REGISTRY, kind: "wait", schema: showServiceSchema },
     async (request, reply) => {
       const { params, query } = request;
-      const [limit, hasTags] = [limitOf(query.limit), tagFilter(query.tag)];
+      const [limit, hasTags] = [Number(query.limit ?? SERVICE_PAGE_MAX), tagFilter(query.tag)];
       const isReached = afterInstance(query.after);
       const reading = new Reading(request, config, [params.name]);
       await reading.begin(query);
@@ -95,17 +95,16 @@ function afterInstance(after: string | undefined): (entry: ServiceEntry) => bool
 
 /** A wait also ends when the node is cut off or no longer is, when it stops, and when its client goes. */
 function longPolls({ server }: RouteContext): Wait {
-  return async (reading, topic, { available, index, wait }, { raw }) => {
+  return async (reading, topic, { available, index, wait }, reply) => {
     if (index === undefined && wait === undefined) return;
     if (index === undefined) throw invalid("wait needs index, which is that of the last answer");
     const { waitMs } = waitOf({ wait }) ?? {};
     if (waitMs === undefined) throw invalid("index needs wait, such as wait=30s");
-    if (!/^\d{1,15}$/.test(index)) throw invalid(`index must be an integer, not ${quote(index)}`);
     const { registry } = reading;
     const isShort = available === "true" && registry.isCutOff;
     const limitMs = isShort ? Math.min(waitMs, CUT_OFF_WAIT_MS_MAX) : waitMs;
     const rules = { waitMs: limitMs, consistency: "local", followsRegistry: true } as const;
-    await server.waits.run(raw, rules, (signal) =>
+    await server.waits.run(reply, rules, (signal) =>
       registry.wait(topic, Number(index), limitMs, signal),
     );
     await reading.judge();

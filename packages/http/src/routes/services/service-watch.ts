@@ -6,8 +6,8 @@ import type { ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import type { CatalogChange } from "@caucus/registry";
-import { type MemoryBudget, SMALL_MESSAGE_BYTES } from "@caucus/server";
-import { Reservation } from "@caucus/server/internal";
+import { SMALL_MESSAGE_BYTES } from "@caucus/server";
+import type { Reservation } from "@caucus/server/internal";
 import { textOfEnd } from "../watch/watch-text.ts";
 import { type Reading, withList } from "./reading.ts";
 import { instanceBody, serviceBody } from "./service-bodies.ts";
@@ -31,7 +31,7 @@ export class ServiceWatch {
   readonly #reading: Reading;
   readonly #wanted: WatchedServices;
   readonly #response: ServerResponse;
-  readonly #budget: MemoryBudget;
+  readonly #reservation: Reservation;
   /** Undefined: anything may have changed. */
   #changed: Set<string> | undefined;
   #markedMs = 0;
@@ -42,12 +42,12 @@ export class ServiceWatch {
     reading: Reading,
     wanted: WatchedServices,
     response: ServerResponse,
-    budget: MemoryBudget,
+    reservation: Reservation,
   ) {
     this.#reading = reading;
     this.#wanted = wanted;
     this.#response = response;
-    this.#budget = budget;
+    this.#reservation = reservation;
   }
 
   /** Ends the stream if it fails. */
@@ -157,14 +157,12 @@ export class ServiceWatch {
 
   /** Resolves when the connection has taken the bytes. */
   async #send(bytes: Buffer): Promise<void> {
-    const { socket } = this.#response;
-    if (this.#isEnded || socket === null) return;
-    const room = new Reservation(this.#budget, socket);
+    if (this.#isEnded) return;
     if (bytes.length > SMALL_MESSAGE_BYTES) {
-      await room.hold(bytes.length);
-      room.send(bytes.length);
+      await this.#reservation.hold(bytes.length);
+      this.#reservation.send(bytes.length);
     }
     if (!this.#isEnded) await new Promise((taken) => this.#response.write(bytes, taken));
-    room.close();
+    this.#reservation.giveBack();
   }
 }

@@ -1,7 +1,7 @@
 import { watchServicesSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { rightsOf } from "@caucus/node/internal";
-import { drainOf } from "@caucus/server/internal";
+import { isDismissal } from "@caucus/server/internal";
 import { OF_REGISTRY } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -18,44 +18,41 @@ export function registerServiceWatch(app: TypedApp, { config, server }: RouteCon
   const unsubscribe = config.registry?.registry.subscribe((change) => {
     for (const watch of open) watch.notice(change);
   });
-  server.stopping.addEventListener("abort", () => {
-    unsubscribe?.();
-    for (const watch of open) watch.end();
-  });
+  server.stopping.addEventListener("abort", () => unsubscribe?.());
   app.route({
     ...OF_REGISTRY,
+    kind: "stream",
     method: "GET",
     url: "/api/registry/watch",
     schema: watchServicesSchema,
     exposeHeadRoute: false,
     errorHandler: (thrown, request, reply) => answerFailure(thrown, request, reply),
     handler: async (request, reply) => {
-      const { caller, query } = request;
+      const { caller, context, query } = request;
       const { compact, instances = "none" } = query;
       const names = namesOf(query.service);
       const reading = new Reading(request, config, names);
       await reading.judge();
       reading.registry.catalog();
       // H94: the client may have gone meanwhile.
-      if (request.raw.socket.destroyed) return reply.hijack();
-      if (server.stopping.aborted) throw new CaucusError("unavailable", "the node is stopping");
+      if (!context.isOpen) return reply.hijack();
       if (open.size >= WATCHES_MAX) {
         throw CaucusError.overloaded(`${WATCHES_MAX} watches of services are open`);
       }
       const release = rightsOf(caller).countStream?.();
       const wanted = { names, instances, isCompact: compact === "true" };
-      const watch = new ServiceWatch(reading, wanted, reply.raw, server.budgets.events);
+      const watch = new ServiceWatch(reading, wanted, reply.raw, context.reservation("events"));
       beginStream(reply);
       open.add(watch);
-      const forget = drainOf(request.raw.socket)?.on("end", () => watch.end());
-      reply.raw.on("close", () => {
+      server.admission.countAsWatch(context);
+      context.onClose(() => {
         open.delete(watch);
-        forget?.();
         release?.();
         watch.end();
       });
       reply.raw.write(openingText(RECONNECT_MS, undefined));
       watch.start();
+      context.onEnd((error) => watch.end(isDismissal(error) ? undefined : error));
       return reply;
     },
   });

@@ -8,13 +8,12 @@ import {
   type WatchOutlet,
   type WatchStream,
 } from "@caucus/server";
-import type { RateLimit } from "@caucus/server/internal";
+import { isDismissal, type RouteKind } from "@caucus/server/internal";
 import { problemOfThrown, quote } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
-import { holdSocket } from "../../auth/hold-socket.ts";
 import { requireCluster } from "../../hooks/cluster-header.ts";
 import type { WebSocket } from "../../websockets/accept-websockets.ts";
-import { CLOSE_CODES } from "../../websockets/accept-websockets.ts";
+import { CLOSE_CODES, closeWith } from "../../websockets/accept-websockets.ts";
 import { Heartbeat } from "../../websockets/heartbeat.ts";
 import { acquireOf, claimBody } from "../locks/claim-body.ts";
 import { watchOf } from "../watch/watch-input.ts";
@@ -35,9 +34,13 @@ const ARRIVED_MAX = 2_000;
 /** A client is cut off when this many of its messages in a row have been refused. */
 const REFUSED_IN_A_ROW_MAX = 100;
 
+const KINDS = new Map<unknown, RouteKind>()
+  .set("watch", "stream")
+  .set("acquire", "wait")
+  .set("renew", "renewal");
+
 export interface ClientSocketServices {
   readonly server: Server;
-  readonly limit: RateLimit | undefined;
   /** Interval between pings. */
   readonly pingMs: number;
 }
@@ -78,9 +81,10 @@ export class ClientSocket {
       clearInterval(timer);
       this.#endAll();
     });
-    holdSocket(socket, upgrade.caller, [], (error) => {
-      this.#tellError(null, error);
+    upgrade.context.onEnd((error) => {
+      if (!isDismissal(error)) this.#tellError(null, error);
       this.#endAll();
+      closeWith(socket, error);
     });
   }
 
@@ -119,25 +123,20 @@ export class ClientSocket {
 
   async #handle(data: Buffer): Promise<void> {
     if (!this.#isOpen) return;
-    const { limit, server } = this.#services;
-    const { ticket } = this.#upgrade;
+    const { server } = this.#services;
+    const { context } = this.#upgrade;
     let message: unknown;
     let isError = false;
-    ticket.key = undefined;
+    context.key = undefined;
     try {
-      // H23: a message counts like a request.
-      const refusal = limit && server.rates.count(this.#upgrade.ip, limit).refusal;
-      if (refusal !== undefined) throw refusal;
-      await server.config.slices.callFor(ticket, "ordinary", () => {
+      await server.config.slices.callFor(context, "ordinary", () => {
         // A watch that is opened now would never be closed.
         if (!this.#isOpen) return;
         message = parse(data);
         if (message === undefined) return this.close(CLOSE_CODES.refused, "messages must be JSON");
-        this.#upgrade.caller.countRequest();
-        const request = readMessage(message, this.#upgrade);
-        const opens = request.kind === "watch" || request.kind === "acquire";
-        const throttled = opens ? server.admission.throttles.judge(ticket.caller) : undefined;
-        if (throttled === undefined) return this.#serve(request);
+        const kind = KINDS.get(Object(message).kind);
+        const throttled = server.admission.admitMessage(context, kind ?? "plain");
+        if (throttled === undefined) return this.#serve(readMessage(message, this.#upgrade));
         // H241: this refusal never closes the connection, which may renew leases too.
         isError = true;
         return this.#tellError(idIn(message), throttled);
@@ -147,8 +146,8 @@ export class ClientSocket {
       isError = true;
       this.#refuse(idIn(message), thrown);
     }
-    ticket.receivedBytes = data.length;
-    server.admission.traffic.count(ticket, 0, isError);
+    context.receivedBytes = data.length;
+    server.admission.traffic.count(context, 0, isError);
   }
 
   #tellError(id: string | null, thrown: unknown): void {
@@ -220,7 +219,7 @@ export class ClientSocket {
   #acquire({ cluster, id, ...fields }: SocketAcquireBody): void {
     this.#admit(id, cluster);
     const command = acquireOf(fields, true);
-    this.#upgrade.ticket.key = command.lock;
+    this.#upgrade.context.key = command.lock;
     const gone = new AbortController();
     this.#waits.set(id, gone);
     const tell = (kind: "queued" | "acquired", claim: ClaimResult): void =>
@@ -243,7 +242,7 @@ export class ClientSocket {
     let stream: WatchStream;
     try {
       const [{ caller, raw }, wanted] = [this.#upgrade, watchOf(fields)];
-      this.#upgrade.ticket.key = wanted.range.from;
+      this.#upgrade.context.key = wanted.range.from;
       await caller.require([onKeys("read", wanted.range)]);
       if (!this.#isOpen) return;
       stream = this.#services.server.watch(caller, wanted, raw.socket, this.#outletOf(id));
@@ -263,7 +262,7 @@ export class ClientSocket {
   #outletOf(id: string): WatchOutlet {
     const outbox = this.#outbox;
     return {
-      ticket: this.#upgrade.ticket,
+      context: this.#upgrade.context,
       isBusy: () => outbox.isBusy,
       encode: (message) => textOfMessage(message).data,
       send: ({ kind }, data, taken) =>

@@ -4,7 +4,7 @@ import { closeSessionSchema, openSessionSchema, type TxnBody, txnSchema } from "
 import { assert } from "@caucus/base";
 import type { Txn } from "@caucus/node";
 import { SESSION_TTL_MS, SESSION_WINDOW } from "@caucus/node";
-import { positiveInteger } from "@caucus/server/internal/http";
+import { plain, positiveInteger } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -15,41 +15,33 @@ export function registerTransactionRoutes(app: TypedApp, context: RouteContext):
   const { config } = context;
   app.post(
     "/api/txn",
-    { access: "credential", schema: txnSchema, bodyLimit: config.bodyLimitBytes },
+    { access: "credential", kind: "plain", schema: txnSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       // Transactions within others have the schema of the body.
       const validate = request.getValidationFunction("body");
       assert(validate !== undefined, "the route has a schema for its body");
       const check = (body: object): body is TxnBody => validate(body);
       const command = toTransact(request.body, { check, errors: () => validate.errors ?? [] });
-      request.ticket.key = firstKeyOf(command);
+      request.context.key = firstKeyOf(command);
       return answerOfTransact(
         await request.caller.keyValues.transact(command, writeOptions(request, config)),
       );
     },
   );
-  app.post(
-    "/api/sessions",
-    { access: "credential", schema: openSessionSchema },
-    async (request) => {
-      const options = writeOptions(request, config);
-      const { result } = await request.caller.keyValues.write({ kind: "open-session" }, options);
-      assert(result.kind === "session", "opening a session must return one");
-      return { session: result.session, ttl_ms: SESSION_TTL_MS, window: SESSION_WINDOW };
-    },
-  );
-  app.delete(
-    "/api/sessions/:session",
-    { access: "credential", schema: closeSessionSchema },
-    async (request) => {
-      const session = positiveInteger("session", request.params.session);
-      const { result } = await request.caller.keyValues.write(
-        { kind: "close-session", session },
-        writeOptions(request, config),
-      );
-      return { closed: result.kind === "done" && result.count === 1 };
-    },
-  );
+  app.post("/api/sessions", plain("credential", openSessionSchema), async (request) => {
+    const options = writeOptions(request, config);
+    const { result } = await request.caller.keyValues.write({ kind: "open-session" }, options);
+    assert(result.kind === "session", "opening a session must return one");
+    return { session: result.session, ttl_ms: SESSION_TTL_MS, window: SESSION_WINDOW };
+  });
+  app.delete("/api/sessions/:session", plain("credential", closeSessionSchema), async (request) => {
+    const session = positiveInteger("session", request.params.session);
+    const { result } = await request.caller.keyValues.write(
+      { kind: "close-session", session },
+      writeOptions(request, config),
+    );
+    return { closed: result.kind === "done" && result.count === 1 };
+  });
 }
 
 function firstKeyOf({ conditions, success }: Txn): Uint8Array | undefined {

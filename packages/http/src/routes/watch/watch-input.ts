@@ -1,6 +1,6 @@
 import type { SocketWatchBody, WatchQuery } from "@caucus/api";
 import { type KeyRange, keyAfter, type WatchRequest } from "@caucus/node";
-import { invalid, oldKeyBytes, quote, rangeOf } from "@caucus/server/internal/http";
+import { integerOf, invalid, oldKeyBytes, rangeOf } from "@caucus/server/internal/http";
 
 /** The id of the message that tells a browser that its position is compacted. */
 export const COMPACTED_ID = "compacted";
@@ -55,8 +55,7 @@ export function selectedRange({
 }
 
 function revisionOf(text: string | undefined, field: string, min: number): number | undefined {
-  if (text === undefined) return undefined;
-  const revision = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
-  if (revision >= min && revision < Number.MAX_SAFE_INTEGER) return revision;
-  throw invalid(`${field} must be an integer from ${min} to 2^53 - 2, not ${quote(text)}`);
+  return text === undefined
+    ? undefined
+    : integerOf(field, text, [min, Number.MAX_SAFE_INTEGER - 1]);
 }

@@ -1,8 +1,7 @@
 import { watchSchema } from "@caucus/api";
 import { onKeys } from "@caucus/node";
 import type { Server } from "@caucus/server";
-import { drainOf } from "@caucus/server/internal";
-import { problemOfThrown, sendProblem } from "@caucus/server/internal/http";
+import { ON_KEY, problemOfThrown, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { beginStream, eventOutlet, STREAM_HEADERS } from "./event-stream.ts";
@@ -17,14 +16,11 @@ export const RECONNECT_MS = 1_000;
 
 /** `GET /api/watch`, as Server-Sent Events. */
 export function registerWatchRoutes(app: TypedApp, server: Server): void {
-  const open = new Set<() => void>();
-  server.stopping.addEventListener("abort", () => {
-    for (const end of open) end();
-  });
   app.route({
     method: "GET",
     url: "/api/watch",
-    access: "credential",
+    ...ON_KEY,
+    kind: "stream",
     schema: watchSchema,
     exposeHeadRoute: false,
     errorHandler: (thrown, request, reply) => answerFailure(thrown, request, reply),
@@ -32,30 +28,24 @@ export function registerWatchRoutes(app: TypedApp, server: Server): void {
       const lastEventId = request.headers["last-event-id"];
       if (lastEventId === COMPACTED_ID) return reply.code(204).send();
       const wanted = watchOfQuery(request.query, lastEventId);
-      const { caller, raw, ticket } = request;
+      const { caller, context, raw } = request;
       await caller.require([onKeys("read", wanted.range)]);
       // H94: the client may have gone meanwhile.
-      if (raw.socket.destroyed) return reply.hijack();
+      if (!context.isOpen) return reply.hijack();
       const stream = server.watch(caller, wanted, raw.socket, {
         ...eventOutlet(reply.raw),
-        ticket,
+        context,
       });
-      // The client then comes back, or goes elsewhere.
-      const end = (): void => {
-        stream.close();
-        reply.raw.end();
-      };
       beginStream(reply);
-      open.add(end);
-      const forget = drainOf(raw.socket)?.on("end", end);
-      reply.raw.on("close", () => {
-        open.delete(end);
-        forget?.();
-        stream.close();
-      });
+      context.onClose(() => stream.close());
       reply.raw.write(openingText(RECONNECT_MS, stream.watch.position));
       // The first mark tells the client that it is up to date.
       stream.watch.mark();
+      // The client then comes back, or goes elsewhere. A revocation is told by the watch itself.
+      context.onEnd(() => {
+        stream.close();
+        reply.raw.end();
+      });
       return reply;
     },
   });

@@ -62,13 +62,16 @@ export interface FoundPage extends Pick<KeyPage, "next"> {
   readonly found: readonly StoredEntry[];
   /** Whether the key `next` did not exist at the revision. */
   readonly isNextDead?: boolean;
+  /** The size of the record `next`. */
+  readonly nextBytes?: number;
 }
 
-/** The page has its first record, however small `bytesMax` is. */
+/** Unless it `isStrict`, the page has its first record, however small `bytesMax` is. */
 export function findPage(
   reader: StateReader,
   query: ListQuery,
   bytesMax: number = LIST_BYTES_MAX,
+  isStrict = false,
 ): FoundPage {
   const { keysOnly = false, limit } = query;
   const found: StoredEntry[] = [];
@@ -79,11 +82,12 @@ export function findPage(
   const revision = isPast ? query.revision : undefined;
   const recent = revision && findRecentKeys(reader, query, revision, THRESHOLDS.recentRevisionsMax);
   for (const { key, stored } of recent || findKeys(reader, query, revision, limit + 1)) {
-    if (stored !== undefined) bytes += key.length + (keysOnly ? 0 : stored.valueBytes);
-    const isLarge = bytes > bytesMax && found.length > 0;
+    const nextBytes = stored === undefined ? 0 : key.length + (keysOnly ? 0 : stored.valueBytes);
+    bytes += nextBytes;
+    const isLarge = bytes > bytesMax && (isStrict || found.length > 0);
     const isFull = stored !== undefined && (found.length === limit || isLarge);
     if (looks++ === LOOKS_MAX || isFull)
-      return { found, next: key, isNextDead: stored === undefined };
+      return { found, next: key, isNextDead: stored === undefined, nextBytes };
     if (stored !== undefined) found.push({ key, stored });
   }
   return { found, next: undefined };

@@ -2,12 +2,12 @@
 import type { LockListing } from "@caucus/kv";
 import type { Throttle } from "@caucus/kv/internal";
 import type { ReadTask } from "../../runtime/readers.ts";
-import type { Caller } from "../caller.ts";
-import type { ConsulReads } from "./consul-reads.ts";
+import type { Caller, Hold } from "../caller.ts";
 import type { ClusterAdministration, KeyValues, TaskOptions } from "../kv-service.ts";
 import type { LeaseOptions, Leases } from "../lease-service.ts";
 import type { TrafficQuery } from "../load/reports.ts";
 import type { MemberSurvey } from "../member-report.ts";
+import type { ConsulReads } from "./consul-reads.ts";
 
 /** Its `list` honours the internal options too. */
 export interface MemberStore extends KeyValues, Leases {
@@ -33,6 +33,7 @@ export interface MemberApi extends MemberStore, ClusterAdministration {
 export interface MemberCaller extends Caller {
   readonly keyValues: MemberStore;
   readonly leases: MemberStore;
+  hold(...of: [...Parameters<Caller["hold"]>, isStream?: boolean]): Hold;
 }
 
 /** The services that need no wrapper. */

@@ -38,8 +38,9 @@ async function listOf(
   service: KeyValues,
   range: KeyRange,
   limit: number,
-  { encoding, ...options }: ListOptions = {},
+  { counts, encoding, ...options }: ListOptions = {},
 ): Promise<KeyListing> {
+  if (counts) options.count = { isWanted: () => options.ticket?.isOpen !== false };
   let listing = await service.list(
     range,
     limit,

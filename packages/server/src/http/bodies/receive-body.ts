@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { TimeSlices } from "@caucus/node";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { ArrivingBody } from "./arriving-body.ts";
-import { bodyRoomOf, SMALL_BODY_BYTES } from "./body-limits.ts";
+import { holdBody, SMALL_BODY_BYTES } from "./body-limits.ts";
 
 interface Receiving {
   /** Whether the body must keep within the limits of JSON. */
@@ -21,31 +21,31 @@ export function receiveBody(
   done: (error: Error | null, bytes?: Buffer) => void,
 ): void {
   const { "content-length": length = "0" } = request.headers;
-  const room = bodyRoomOf(request);
+  const { context } = request;
   const body = new ArrivingBody({
     length: Number(length),
     bytesMax: request.routeOptions.bodyLimit,
     isJson,
   });
   payload.on("data", (piece: Buffer) => {
-    const isLarge = room !== undefined && body.bytes().length + piece.length > SMALL_BODY_BYTES;
+    const isLarge = body.bytes().length + piece.length > SMALL_BODY_BYTES;
     const { bodyLimit = 0 } = isLarge && body.refusal === undefined ? request.routeOptions : {};
-    const held = bodyLimit > SMALL_BODY_BYTES ? room?.hold(bodyLimit) : undefined;
+    const held = bodyLimit > SMALL_BODY_BYTES ? holdBody(request, bodyLimit) : undefined;
     if (held === undefined) return body.add(piece);
     payload.pause().unshift(piece);
     void held.catch((error: Error) => body.refuse(error)).then(() => payload.resume());
   });
   payload.on("end", () => {
     const bytes = body.bytes();
-    request.ticket.receivedBytes = bytes.length;
-    if (bytes.length > SMALL_BODY_BYTES) room?.reservation.resize(bytes.buffer.byteLength);
+    context.receivedBytes = bytes.length;
+    if (bytes.length > SMALL_BODY_BYTES) context.body.resize(bytes.buffer.byteLength);
     const finish = (): void => {
       const { refusal } = body;
       if (refusal === undefined) done(null, bytes);
       else done(refusal);
     };
-    if (room === undefined || bytes.length <= SMALL_BODY_BYTES) finish();
-    else slices.runFor(request.ticket, "long", finish);
+    if (bytes.length <= SMALL_BODY_BYTES) finish();
+    else slices.runFor(context, "long", finish);
   });
   // The connection broke. No client waits for the answer, but Fastify must still end the request.
   // That takes a turn too, because thousands of connections can break at once.

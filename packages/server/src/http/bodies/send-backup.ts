@@ -1,7 +1,8 @@
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, type Logger } from "@caucus/base";
-import { type Backups, type OpenBackup, toHave } from "@caucus/node";
+import { type Backups, type OpenBackup, type ReadOptions, toHave } from "@caucus/node";
+import type { RequestContext } from "../../context/request-context.ts";
 import type { ServerConfig } from "../../options.ts";
 import type { RouteReply } from "../exchange.ts";
 
@@ -13,7 +14,19 @@ export function backupsOf({ backups }: Pick<ServerConfig, "backups">): Backups {
   return backups;
 }
 
-/** Sends a backup for as long as the client has the right to it, and closes it. */
+/** Opens a backup that is closed with its request, or when the caller loses the permission. */
+export async function openBackup(
+  context: RequestContext,
+  config: Pick<ServerConfig, "backups">,
+  options: ReadOptions,
+): Promise<OpenBackup> {
+  const backup = await backupsOf(config).open(options);
+  context.onClose(() => backup.close());
+  context.endWithout([toHave("backup")], true);
+  context.onRevoked(({ message }) => backup.close(message));
+  return backup;
+}
+
 export function sendBackup(
   reply: RouteReply,
   backup: OpenBackup,
@@ -21,15 +34,8 @@ export function sendBackup(
   wrap = (bytes: AsyncIterable<Uint8Array>): Readable =>
     Readable.from(bytes, { objectMode: false }),
 ): RouteReply {
-  const { caller, raw } = reply.request;
   // H94: the client may have gone meanwhile.
-  if (raw.socket.destroyed) {
-    backup.close();
-    return reply.send();
-  }
-  reply.raw.once("close", () => backup.close());
-  const hold = caller.hold([toHave("backup")], ({ message }) => backup.close(message));
-  reply.raw.once("close", () => hold.release());
+  if (!reply.request.context.isOpen) return reply.send();
   return reply
     .type("application/octet-stream")
     .header("cache-control", "no-store")

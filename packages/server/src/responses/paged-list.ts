@@ -1,8 +1,9 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
+import { CaucusError } from "@caucus/base";
 import { compareBytes, LIST_BYTES_MAX } from "@caucus/kv";
 import type { KeyListing, KeyRange, KeyValues, ListOptions } from "@caucus/node";
 import { type PageEncoding, SMALL_PAGE_KEYS } from "@caucus/node/internal";
-import type { AnswerMemory } from "./answer-memory.ts";
+import { PAGE_BYTES_MIN, type ResponseMemory } from "./response-memory.ts";
 
 export interface ListSource<Page> {
   readonly keyValues: Pick<KeyValues, "list" | "openView">;
@@ -16,6 +17,8 @@ export interface ListSource<Page> {
 
 /** For a read after the barrier: this node has the revision, so no other node needs to be asked. */
 const LOCAL = { consistency: "local", maxStaleMs: undefined } as const;
+/** About what a format adds to each key, so that a small page of short keys stays small. */
+const KEY_OVERHEAD_BYTES = 128;
 
 /** The keys of a range at one revision: that of the first page, unless another one is asked for. */
 export class PagedList<Page> {
@@ -28,14 +31,16 @@ export class PagedList<Page> {
   /** The most keys of the next page. */
   pageKeys: number = LIST_LIMIT_MAX;
   readonly #source: ListSource<Page>;
-  readonly #memory: AnswerMemory | undefined;
+  readonly #memory: ResponseMemory | undefined;
   readonly #limit: number;
   #options: ListOptions;
   #isBegun = false;
   #isNextDead = false;
+  /** The size of the record `next`, as far as that is known. */
+  #nextBytes = 0;
 
   /** A list with `memory` reads locally, so its request must have passed the read barrier. */
-  constructor(source: ListSource<Page>, memory?: AnswerMemory) {
+  constructor(source: ListSource<Page>, memory?: ResponseMemory) {
     this.#source = source;
     this.#memory = memory;
     this.#limit = source.limit ?? Number.POSITIVE_INFINITY;
@@ -52,51 +57,63 @@ export class PagedList<Page> {
     return this.next === undefined || this.keys >= this.#limit;
   }
 
-  /**
-   * The whole list as one page; undefined if it is beyond the scope of the memory, or is not small if
-   * there is none. Finding that out reads no large value, and encodes nothing.
-   */
-  async whole(): Promise<Page | undefined> {
-    const isSmall = (this.#memory?.scope ?? "small") === "small";
-    const keysMax = isSmall ? SMALL_PAGE_KEYS : LIST_LIMIT_MAX;
-    const page = await this.#read(keysMax, {
-      pageSize: isSmall ? "small" : "large",
-      bytesMax: isSmall ? undefined : this.#memory?.pageBytes,
-      keysMin: this.#limit,
-    });
-    return this.isDone ? page : undefined;
+  /** The whole list if it is small enough to be read at once. Finding that out reads no large value. */
+  small(): Promise<Page | undefined> {
+    return this.#whole(SMALL_PAGE_KEYS, { pageSize: "small" });
   }
 
   /** The next page. It can be empty: passing keys that did not exist at the revision takes time too. */
-  page(bytesMax: number | undefined = this.#memory?.pageBytes): Promise<Page> {
-    const isLarge = this.#memory !== undefined && this.pageKeys > SMALL_PAGE_KEYS;
-    return this.#read(this.pageKeys, { bytesMax, pageSize: isLarge ? "large" : undefined });
+  page(): Promise<Page> {
+    const memory = this.#memory;
+    if (memory === undefined) return this.#read(this.pageKeys, {});
+    return memory.readPage(this.#nextBytes, async (bytesMax) => {
+      const keysMax = Math.min(this.pageKeys, Math.floor(bytesMax / KEY_OVERHEAD_BYTES));
+      const isLarge = bytesMax > PAGE_BYTES_MIN && keysMax > SMALL_PAGE_KEYS;
+      const options = {
+        bytesMax,
+        isStrict: true,
+        pageSize: isLarge ? "large" : undefined,
+      } as const;
+      if (this.#options.view !== undefined) return this.#read(keysMax, options);
+      // Without a view, the list must turn out to be short. So a page that is full by its bytes is not read.
+      const [from, keysMin] = [this.next, Math.min(keysMax, this.#limit - this.keys)];
+      try {
+        const page = await this.#read(keysMax, { ...options, bytesMax: PAGE_BYTES_MIN, keysMin });
+        if (this.next === undefined || compareBytes(this.next, from as Uint8Array) > 0) return page;
+      } catch (thrown) {
+        if (CaucusError.from(thrown).code !== "compacted") throw thrown;
+      }
+      throw memory.lackOfView();
+    });
   }
 
   /**
-   * Reads the first page, and resolves with all of them; with undefined if the list is beyond the scope
-   * of the memory. N158: a view keeps the revision until the last page is taken, or the request ends.
+   * Reads the first page, and resolves with all of them. N158: a view keeps the revision until the last
+   * page is taken, or the request ends. With `maybeSmall`, it first tries to read the list at once.
    */
-  async pages(): Promise<AsyncGenerator<Page> | undefined> {
-    if (this.#memory?.scope !== "slot") {
-      const only = await this.whole();
-      return only === undefined ? undefined : this.#from([only]);
+  async pages(maybeSmall = false): Promise<AsyncGenerator<Page>> {
+    const small = maybeSmall ? await this.small() : undefined;
+    if (small !== undefined) return this.#from([small]);
+    if (this.#memory?.tryView() === true) {
+      const view = await this.#source.keyValues.openView(this.#source.range);
+      this.#memory.onRelease(() => view.close());
+      this.#options = { ...this.#options, view };
     }
-    const view = await this.#source.keyValues.openView(this.#source.range);
-    this.#memory.recipient.onClose(() => view.close());
-    this.#options = { ...this.#options, view };
     return this.#from([await this.page()]);
   }
 
-  /** Like `whole`, but a slot takes what `onlyPage` gives. */
-  firstFilled(): Promise<Page | undefined> {
-    return this.#memory?.scope === "slot" ? this.onlyPage() : this.whole();
-  }
-
-  /** For an answer of one page: the first one that has keys, of the largest size. */
+  /** For a response of one page: the first one that has keys, of the largest size. */
   async onlyPage(): Promise<Page> {
+    const memory = this.#memory;
+    if (memory !== undefined && !memory.tryCover(LIST_BYTES_MAX)) {
+      const options = (bytesMax: number): ListOptions => ({ bytesMax, isStrict: true });
+      const short = await memory.readPage(0, (max) => this.#whole(LIST_LIMIT_MAX, options(max)));
+      if (short !== undefined) return short;
+      memory.require(LIST_BYTES_MAX);
+    }
     for (;;) {
-      const page = await this.page(LIST_BYTES_MAX);
+      const read = (): Promise<Page> => this.#read(LIST_LIMIT_MAX, { pageSize: memory && "large" });
+      const page = await (memory?.inSlot(read) ?? read());
       await this.#skipDeadKeys();
       if (this.keys > 0 || this.isDone) return page;
     }
@@ -122,11 +139,10 @@ export class PagedList<Page> {
    * The number of keys from `next` to the end of the range, whatever the limit. No view helps it.
    * With `isAnew`, neither does what the node remembers of earlier counts.
    */
-  async countRest(isWanted: () => boolean, isAnew = false): Promise<number> {
-    const options = { keysOnly: true, count: { isWanted, isAnew }, view: undefined };
-    return this.next === undefined
-      ? 0
-      : ((await this.#list(this.next, 1, options)).count as number);
+  async countRest(isAnew = false): Promise<number> {
+    if (this.next === undefined) return 0;
+    const options = { keysOnly: true, counts: isAnew ? "anew" : true, view: undefined } as const;
+    return (await this.#list(this.next, 1, options)).count as number;
   }
 
   /** The first page comes in an array, so that the generator does not keep it in memory. */
@@ -136,14 +152,22 @@ export class PagedList<Page> {
     this.#options.view?.close();
   }
 
+  /** If the list is not one such page, nothing is read, and it can begin again at a later revision. */
+  async #whole(keysMax: number, options: ListOptions): Promise<Page | undefined> {
+    const page = await this.#read(keysMax, Object.assign(options, { keysMin: this.#limit }));
+    this.#isBegun = this.isDone;
+    return this.isDone ? page : undefined;
+  }
+
   async #read(keysMax: number, options: ListOptions): Promise<Page> {
     const { encoding } = this.#source;
     const limit = Math.min(keysMax, this.#limit - this.keys);
-    const asked = Object.assign(options, { encoding });
-    const { encoded, entries } = await this.#advance(limit, asked);
+    const { encoded, entries } = await this.#advance(limit, Object.assign(options, { encoding }));
     this.keys += encoded?.keys ?? entries.length;
     if (this.#isNextDead && this.isDone) await this.#skipDeadKeys();
-    return (encoded?.page ?? entries) as Page;
+    if (encoded !== undefined || encoding === undefined) return (encoded?.page ?? entries) as Page;
+    // A list of which the caller may read nothing is not asked of the node.
+    return encoding.format.run([], encoding.argument as never, []);
   }
 
   /** E41: a page can end at a key that did not exist at the revision, and no other key need follow. */
@@ -158,12 +182,12 @@ export class PagedList<Page> {
     const listing = await this.#list(this.next as Uint8Array, limit, ofPage);
     this.next = listing.next;
     this.#isNextDead = listing.isNextDead === true;
+    this.#nextBytes = listing.nextBytes ?? 0;
     return listing;
   }
 
   async #list(from: Uint8Array, limit: number, ofPage: ListOptions): Promise<KeyListing> {
     const { keyValues, range } = this.#source;
-    this.#memory?.check();
     const options: ListOptions = Object.assign({}, this.#options, ofPage);
     if (this.#isBegun) Object.assign(options, LOCAL, { revision: this.revision });
     const listing = await keyValues.list({ from, to: range.to }, limit, options);

@@ -1,0 +1,117 @@
+/** Limits the memory that responses take, which clients may read slowly or not at all. */
+
+import { Readable } from "node:stream";
+import type { FastifyInstance } from "fastify";
+import type { Reservation } from "../memory/reservation.ts";
+import type { LongResponse } from "../responses/long-responses.ts";
+import { bytesIn } from "../responses/response-memory.ts";
+import { hasBody } from "./bodies/body-limits.ts";
+import type { RouteReply, RouteRequest } from "./exchange.ts";
+
+/** Responses up to this size are not counted: the number of connections already bounds their total. */
+export const SMALL_RESPONSE_BYTES: number = 16 * 1_024;
+/** Shorter than the idle timeout of a connection. */
+export const MEMORY_WAIT_MS_MAX = 60_000;
+
+/**
+ * Large responses are written in pieces of this size. The next piece follows once the operating
+ * system has accepted the previous one.
+ */
+const PIECE_BYTES = 64 * 1024;
+
+const AS_TAKEN = { objectMode: false, highWaterMark: 1 };
+
+export function isRead({ method, routeOptions }: RouteRequest): boolean {
+  return (
+    method === "GET" ||
+    method === "HEAD" ||
+    (method === "POST" && routeOptions.config.onlyReads === true)
+  );
+}
+
+/**
+ * H29: a response stays in memory until its client has read it. So a large one reserves memory, and
+ * frees it piece by piece as the client reads. A hook that does not call `done` drops the response.
+ */
+export function limitResponses(app: FastifyInstance): void {
+  app.decorateRequest("repeat");
+  app.addHook("preHandler", (request, reply, done) => {
+    request.repeat = repeaterOf(reply, async () => {
+      const response = await request.routeOptions.handler.call(request.server, request, reply);
+      if (response !== undefined) void reply.send(response);
+    });
+    const { context } = request;
+    if (context.call?.required.length && hasBody(request))
+      context.authorizeAgain().then(() => done(), done);
+    else done();
+  });
+  // Writing a response as JSON costs far more than finding out that there is no memory for it.
+  app.addHook("preSerialization", (_request, reply, payload, done) => {
+    if (maySend(reply, textLength(payload))) done(null, payload);
+  });
+  app.addHook("onSend", (request, reply, payload, done) => {
+    const isText = typeof payload === "string";
+    const isWhole = (isText || Buffer.isBuffer(payload)) && request.method !== "HEAD";
+    if (!isWhole || payload.length <= SMALL_RESPONSE_BYTES) return done();
+    if (!maySend(reply, payload.length)) return;
+    const bytes = isText ? Buffer.from(payload) : payload;
+    const reservation = request.context.sending(bytes.length);
+    reply.header("content-length", bytes.length);
+    done(null, Readable.from(piecesOf(bytes, reservation), AS_TAKEN));
+  });
+}
+
+/** Call this before the handler runs. Undefined unless the request only reads. `handle` runs it again. */
+export function repeaterOf(
+  reply: RouteReply,
+  handle: () => Promise<unknown>,
+): RouteRequest["repeat"] {
+  if (!isRead(reply.request)) return undefined;
+  const headers = reply.getHeaders();
+  return async (held) => {
+    for (const name in reply.getHeaders()) if (!(name in headers)) reply.removeHeader(name);
+    await held;
+    await reply.request.context.authorizeAgain();
+    await handle();
+  };
+}
+
+/** If a response of this size may not be sent now, drop it: its handler runs again once there is memory. */
+export function maySend(reply: RouteReply, bytes: number): boolean {
+  const { context, repeat } = reply.request;
+  const held = repeat && reply.statusCode === 200 ? context.hold(bytes) : undefined;
+  if (held !== undefined) repeat?.(held).catch((thrown: Error) => void reply.send(thrown));
+  return held === undefined;
+}
+
+/** It goes on for as long as its client likes. If a part can't be read, it breaks off. */
+export function sendLong(reply: RouteReply, response: LongResponse): RouteReply {
+  const { context } = reply.request;
+  const { pieces, rest } = response.built;
+  if (rest === undefined) {
+    const bytes = bytesIn(pieces);
+    if (bytes <= SMALL_RESPONSE_BYTES) return reply.send(Buffer.concat(pieces));
+    reply.header("content-length", bytes);
+  }
+  context.deadlineMs = Number.POSITIVE_INFINITY;
+  context.onRevoked(() => reply.raw.destroy());
+  return reply.send(Readable.from(response.parts(), AS_TAKEN));
+}
+
+/** Length of all texts in a response, which is at most its length as JSON. */
+function textLength(value: unknown): number {
+  if (typeof value === "string") return value.length;
+  if (typeof value !== "object" || value === null) return 0;
+  let length = 0;
+  if (Array.isArray(value)) for (const part of value) length += textLength(part);
+  else for (const name in value) length += textLength(value[name as keyof object]);
+  return length;
+}
+
+/** Gives each piece back when the next one is requested. */
+function* piecesOf(bytes: Buffer, reservation: Reservation | undefined): Generator<Buffer> {
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+    yield bytes.subarray(at, at + PIECE_BYTES);
+    reservation?.giveBack(PIECE_BYTES);
+  }
+}

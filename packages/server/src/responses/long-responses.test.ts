@@ -1,0 +1,171 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { CaucusError } from "@caucus/base";
+import { contextOf, newServer } from "../../test/contexts.ts";
+import { VIEW_BYTES } from "../memory/budgets.ts";
+import { type Built, LongResponses, type ResponsePlan } from "./long-responses.ts";
+import { PAGE_BYTES_MIN, type ResponseMemory } from "./response-memory.ts";
+
+const MIB = 1_024 * 1_024;
+const BYTES = new Uint8Array(2 * MIB);
+
+function setUp(standing: "user" | "stranger" = "user") {
+  const server = newServer();
+  const budgets = server.budgets.of[standing];
+  const responses = new LongResponses(16 * MIB);
+  const seen = { bytes: 0, pages: [] as number[] };
+  async function* pagesOf(total: number, memory: ResponseMemory) {
+    for (let left = total; left > 0; ) {
+      const bytes = await memory.readPage(0, async (bytesMax) => Math.min(left, bytesMax));
+      seen.pages.push(bytes);
+      seen.bytes += bytes;
+      left -= bytes;
+      yield BYTES.subarray(0, bytes);
+    }
+  }
+  const ask = (mib: number, plan: Partial<ResponsePlan<Built>> = {}, address = "10.0.0.1") => {
+    const context = Object.assign(contextOf(server, { address }), { standing });
+    const response = responses.get(context, {
+      permissions: [],
+      name: "list",
+      async build(memory) {
+        memory.tryView();
+        return { revision: 5, ...(await memory.gather(pagesOf(mib * MIB, memory))) };
+      },
+      ...plan,
+    });
+    return { context, response, close: () => context.close() };
+  };
+  /** Takes all that a budget has for the first address. Returns the function that frees it. */
+  const exhaust = (use: "spare" | "lists" | "views") => {
+    const reservation = contextOf(server).reservation(use);
+    reservation.resize(use === "views" ? (7 / 8) * reservation.bytesMax : reservation.bytesMax);
+    return () => reservation.close();
+  };
+  const heldMib = () =>
+    (["answers", "lists", "views", "spare"] as const).reduce(
+      (sum, use) => sum + budgets[use].bytes,
+      0,
+    ) / MIB;
+  return { ask, budgets, exhaust, heldMib, seen };
+}
+
+test("H150: a shared response counts once, for as long as any client has not read it", async () => {
+  const { ask, heldMib, seen } = setUp();
+  const crowd = [ask(20), ask(20), ask(20)] as const;
+  await Promise.all(crowd.map(({ response }) => response));
+  const held = [crowd[0], crowd[2], crowd[1]].map(({ close }) => close() ?? heldMib());
+  assert.deepEqual([seen.bytes / MIB, held], [20, [20, 20, 0]]);
+});
+
+test("H150: a cached response counts while it is sent, and serves no later revision", async () => {
+  const { ask, heldMib, seen } = setUp();
+  for (const [revision, readMib] of [
+    [5, 3],
+    [5, 3],
+    [6, 6],
+  ] as const) {
+    const { response, close } = ask(3, { revision, isCached: true });
+    await response;
+    assert.deepEqual([seen.bytes / MIB, heldMib()], [readMib, 3]);
+    close();
+  }
+});
+
+test("H150: if the client of a build goes, the next one builds the response", async () => {
+  const { ask, heldMib } = setUp();
+  const [first, second] = [ask(9), ask(9)];
+  first.close();
+  await assert.rejects(first.response, /the client has gone/);
+  assert.deepEqual([(await second.response).built.rest, heldMib()], [undefined, 9]);
+});
+
+test("H150: a crowd shares one build while slow clients have all the spare memory", async () => {
+  const { ask, exhaust, seen } = setUp();
+  exhaust("spare");
+  exhaust("lists");
+  const crowd = await Promise.all(Array.from({ length: 50 }, () => ask(3).response));
+  assert.deepEqual([new Set(crowd.map(({ built }) => built)).size, seen.bytes / MIB], [1, 3]);
+});
+
+test("H43: a list that outgrows what it has borrowed begins again, and keeps none of it", async () => {
+  const { ask, budgets, exhaust, heldMib } = setUp();
+  exhaust("spare");
+  exhaust("lists");
+  const before = heldMib();
+  const { built } = await ask(20, { isCached: true }).response;
+  assert.ok(built.rest !== undefined && heldMib() - before < 0.1, `${heldMib() - before} MiB`);
+  assert.equal(budgets.answers.bytes, 0);
+});
+
+test("H150: a request that waits for its own address's share holds up no equal one, and then shares it", async () => {
+  const { ask, budgets, exhaust } = setUp();
+  exhaust("views");
+  const limited = ask(20);
+  while (budgets.views.waiting === 0) await setImmediate();
+  const other = await ask(20, {}, "10.0.0.2").response;
+  assert.equal((await limited.response).built, other.built);
+  assert.equal(budgets.views.waiting, 0);
+});
+
+test("H43: a streamed response frees what it has gathered, and then reads one page ahead", async () => {
+  const { ask, heldMib, seen } = setUp();
+  let sent = 0;
+  for await (const page of (await ask(100).response).parts((whole) => [whole])) {
+    sent += page.length / MIB;
+    if (sent < 80 || sent > 81) continue;
+    await setImmediate();
+    assert.ok(seen.bytes / MIB - sent <= 2 && heldMib() <= 4, `${heldMib()} MiB are held`);
+  }
+  assert.equal(sent, 100);
+});
+
+test("H43: the pages of a slow client shrink, and it holds no slot; they grow when it speeds up", async (t) => {
+  let nowMs = 0;
+  t.mock.method(performance, "now", () => nowMs);
+  const { ask, budgets, heldMib, seen } = setUp();
+  let sent = 0;
+  for await (const page of (await ask(300).response).parts((whole) => [whole])) {
+    sent += page.length / MIB;
+    // 50 kB a second.
+    if (sent < 40) nowMs += page.length / 50;
+    if (sent > 39 && sent < 40)
+      assert.deepEqual(
+        [page.length, heldMib() * MIB, budgets.slots.bytes],
+        [PAGE_BYTES_MIN, VIEW_BYTES, 0],
+      );
+  }
+  assert.equal(sent, 300);
+  assert.ok((seen.pages.at(-2) as number) > PAGE_BYTES_MIN);
+});
+
+test("H43: a response whose permission ends frees its memory, although its client reads nothing", async () => {
+  const { ask, heldMib } = setUp();
+  const { context, response } = ask(100);
+  const parts = (await response).parts();
+  await parts.next();
+  context.end(new CaucusError("unauthenticated", "revoked"));
+  assert.equal(heldMib(), 0);
+  await assert.rejects(parts.next(), /revoked/);
+});
+
+test("H43: responses that can't be streamed grow one at a time, also in the smallest budget", async () => {
+  const { ask, budgets } = setUp("stranger");
+  const grown: string[] = [];
+  const [first, second] = ["a", "b"].map((name) =>
+    ask(0, {
+      name,
+      async build(memory) {
+        memory.require(200 * MIB);
+        grown.push(name);
+        return { revision: 1, pieces: [BYTES] };
+      },
+    }),
+  );
+  await first?.response;
+  await setImmediate();
+  assert.deepEqual([grown, budgets.answers.waiting], [["a"], 1]);
+  first?.close();
+  await second?.response;
+});

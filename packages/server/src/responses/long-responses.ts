@@ -1,0 +1,228 @@
+/**
+ * H43, H150: builds and sends the long responses of all APIs. Memory is reserved before anything long is
+ * read, and equal requests share one response (docs/design/long-answers.md).
+ */
+import { TickBudget } from "@caucus/base/internal";
+import type { RequiredPermission } from "@caucus/node";
+import type { RequestContext } from "../context/request-context.ts";
+import { type Building, bytesIn, type Pieces, ResponseMemory } from "./response-memory.ts";
+
+const CACHED_MAX = 2_000;
+/** A socket takes this much in about a quarter of a millisecond. */
+const TICK_BYTES: number = 256 * 1_024;
+/** Where other work makes the ticks long, long responses keep a share of about this many bytes per ms. */
+const BYTES_PER_MS: number = 64 * 1_024;
+const TICK_BYTES_MAX: number = 1_024 * 1_024;
+
+export interface Built extends Pieces {
+  /** The latest revision when it was read. */
+  readonly revision: number;
+  /** Whether it has turned out to be for its own request only. One with a `rest` always is. */
+  readonly isPrivate?: boolean;
+}
+
+export interface ResponsePlan<Result extends Built> {
+  /** They are checked once the response is built, and it breaks off when its caller loses one. */
+  readonly permissions: readonly RequiredPermission[];
+  /** Whether it counts towards its user's streams. Default false. */
+  readonly isStream?: boolean;
+  /** Requests of one name share a response. Default: it is not shared. */
+  readonly name?: string | undefined;
+  /** The response must be of this revision or a later one. Default 0. */
+  readonly revision?: number;
+  /** Whether the response is cached for later requests. Default false. */
+  readonly isCached?: boolean;
+  /** It runs again if `memory` has a shortage. */
+  build(memory: ResponseMemory): Promise<Result>;
+}
+
+/** Turns a piece into the parts that are written one by one. */
+export type Cut = (piece: Uint8Array) => Iterable<Uint8Array>;
+
+export interface LongResponse<Result extends Built = Built> {
+  readonly built: Result;
+  /** Call it once, and take each part when the socket has the one before. */
+  parts(cut?: Cut): AsyncGenerator<Uint8Array>;
+}
+
+interface Finished {
+  readonly built: Built;
+  readonly bytes: number;
+  /** The requests that are sending it. The first one pays for all. */
+  readonly senders: Set<ResponseMemory>;
+}
+
+/** The open requests of one name. */
+interface Crowd {
+  readonly members: Set<ResponseMemory>;
+  building?: Building | undefined;
+  sending?: Finished | undefined;
+}
+
+export class LongResponses {
+  /** H150: what all long responses together write in a tick, because another client's put takes several. */
+  readonly #sentBytes = new TickBudget(TICK_BYTES, (begin) => {
+    const beganMs = performance.now();
+    const share = (): number => (performance.now() - beganMs) * BYTES_PER_MS;
+    setImmediate(() => begin(Math.max(TICK_BYTES, Math.min(share(), TICK_BYTES_MAX))));
+  });
+  readonly #crowds = new Map<string, Crowd>();
+  /** Oldest first. */
+  readonly #cached = new Map<string, Finished>();
+  readonly #cachedBytesMax: number;
+  #cachedBytes = 0;
+
+  constructor(cachedBytesMax: number) {
+    this.#cachedBytesMax = cachedBytesMax;
+  }
+
+  /** @throws what `build` throws, and CaucusError like `Reservation.hold` and `Caller.hold` */
+  async get<Result extends Built>(
+    context: RequestContext,
+    plan: ResponsePlan<Result>,
+  ): Promise<LongResponse<Result>> {
+    // H104: what an anonymous client sends counts in the budgets of its own class.
+    const name = plan.name === undefined ? "" : `${context.standing} ${plan.name}`;
+    const crowd: Crowd = this.#crowds.get(name) ?? { members: new Set() };
+    let own: Finished | undefined;
+    const leave = (): void => {
+      const [payer, heir] = own?.senders ?? [];
+      if (payer === memory && heir !== undefined) memory.passTo(heir);
+      own?.senders.delete(memory);
+      if (crowd.sending?.senders.size === 0) crowd.sending = undefined;
+      if (crowd.members.delete(memory) && crowd.members.size === 0) this.#crowds.delete(name);
+      if (own?.built.rest !== undefined) own.built.pieces.length = 0;
+      memory.release();
+    };
+    context.check();
+    // This comes before the reservations are closed, so that an heir can take them over.
+    context.onClose(leave);
+    const memory = new ResponseMemory(context);
+    crowd.members.add(memory);
+    if (name !== "") this.#crowds.set(name, crowd);
+    while (own === undefined) {
+      try {
+        context.check();
+        own = this.#join(crowd, name, plan.revision ?? 0, memory);
+        if (own !== undefined) break;
+        if (crowd.building === undefined) own = await this.#lead(crowd, name, plan, memory);
+        else await memory.follow(crowd.building);
+      } catch (thrown) {
+        if (memory.shortage === undefined) throw thrown;
+        await memory.waitOutShortage();
+      }
+    }
+    if (!context.isOpen) leave();
+    const { built, bytes } = own as Finished & { readonly built: Result };
+    const { isStream = false, permissions } = plan;
+    await context.caller.require(permissions);
+    if (isStream || built.rest !== undefined || bytes > context.entrance.uncountedBytes)
+      context.endWithout(permissions, isStream);
+    context.onRevoked(leave);
+    return { built, parts: (cut = bySize) => this.#parts(built, memory, cut) };
+  }
+
+  /** The others build for themselves after a failure, which may be that of this client's permissions. */
+  async #lead(
+    crowd: Crowd,
+    name: string,
+    plan: ResponsePlan<Built>,
+    memory: ResponseMemory,
+  ): Promise<Finished> {
+    let resolve = (): void => {};
+    const ended = new Promise<void>((done) => {
+      resolve = done;
+    });
+    crowd.building = { by: memory, ended };
+    memory.isShared = plan.isCached === true;
+    try {
+      const built = await plan.build(memory);
+      memory.context.check();
+      const own = { built, bytes: bytesIn(built.pieces), senders: new Set([memory]) };
+      memory.beginSending(own.bytes);
+      if (name === "" || built.rest !== undefined || built.isPrivate === true) return own;
+      crowd.sending = own;
+      if (plan.isCached === true) this.#cache(name, own);
+      for (const member of crowd.members) member.wake();
+      return own;
+    } finally {
+      crowd.building = undefined;
+      resolve();
+    }
+  }
+
+  #join(
+    crowd: Crowd,
+    name: string,
+    revision: number,
+    memory: ResponseMemory,
+  ): Finished | undefined {
+    const known = crowd.sending ?? this.#cached.get(name);
+    if (known === undefined || known.built.revision < revision) return undefined;
+    if (known.senders.size > 0) memory.release();
+    else {
+      memory.require(known.bytes);
+      memory.beginSending(known.bytes);
+    }
+    known.senders.add(memory);
+    return known;
+  }
+
+  #cache(name: string, finished: Finished): void {
+    this.#evict(name);
+    if (finished.bytes > this.#cachedBytesMax) return;
+    this.#cached.set(name, finished);
+    this.#cachedBytes += name.length + finished.bytes;
+    for (const oldest of this.#cached.keys()) {
+      if (this.#cached.size <= CACHED_MAX && this.#cachedBytes <= this.#cachedBytesMax) break;
+      this.#evict(oldest);
+    }
+  }
+
+  #evict(name: string): void {
+    const { bytes = 0 } = this.#cached.get(name) ?? {};
+    if (this.#cached.delete(name)) this.#cachedBytes -= name.length + bytes;
+  }
+
+  async *#parts(
+    { pieces, rest }: Built,
+    memory: ResponseMemory,
+    cut: Cut,
+  ): AsyncGenerator<Uint8Array> {
+    const { context, taken } = memory;
+    for await (const piece of rest === undefined ? pieces : streamed(pieces, rest, memory)) {
+      for (const part of cut(piece)) {
+        await new Promise<void>((send) => this.#sentBytes.run(send, part.length));
+        context.check();
+        const sinceMs = performance.now();
+        yield part;
+        taken.bytes += part.length;
+        taken.timeMs += performance.now() - sinceMs;
+      }
+    }
+  }
+}
+
+/** Frees each piece once it is sent. For a fast client, it reads the next page meanwhile. */
+async function* streamed(
+  pieces: Uint8Array[],
+  rest: AsyncIterator<Uint8Array>,
+  memory: ResponseMemory,
+): AsyncGenerator<Uint8Array> {
+  for (;;) {
+    memory.count(bytesIn(pieces));
+    const next = pieces.length <= Number(memory.isFast) ? rest.next() : undefined;
+    // A failure is thrown below, unless the client has gone by then.
+    next?.catch(() => undefined);
+    yield* pieces.splice(0, 1);
+    if (next === undefined) continue;
+    memory.count(0, true);
+    const { done, value } = await next;
+    if (done === true) return;
+    pieces.push(value);
+  }
+}
+
+function* bySize(piece: Uint8Array): Generator<Uint8Array> {
+  for (let at = 0; at < piece.length; at += TICK_BYTES) yield piece.subarray(at, at + TICK_BYTES);
+}

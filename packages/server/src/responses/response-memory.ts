@@ -1,0 +1,245 @@
+import { CaucusError } from "@caucus/base";
+import type { RequestContext } from "../context/request-context.ts";
+import { SLOT_BYTES, VIEW_BYTES } from "../memory/budgets.ts";
+import type { Reservation } from "../memory/reservation.ts";
+
+/** Of keys and values. A page has one record even if that is larger. */
+export const PAGE_BYTES: number = 2 * 1_024 * 1_024;
+/** In base64, such a page fits in the memory that comes with a view. */
+export const PAGE_BYTES_MIN: number = 0.75 * VIEW_BYTES;
+/** A page has what its client takes in this time. */
+const PAGE_MS = 250;
+/** Later pages of a list take `lateSlots`. */
+const SHORT_LIST_BYTES: number = 5 * 1_024 * 1_024;
+/** A response that stays whole has more than this only if no other one has. */
+const SHARED_BYTES_MAX: number = 8 * 1_024 * 1_024;
+/** More than any budget has, so such a reservation is granted to one response at a time. */
+const EXCLUSIVE_BYTES: number = 2 ** 40;
+
+const SHORTAGE = new CaucusError("overloaded", "the response has to wait for memory");
+
+/** The budgets that a response draws on, in the order in which it may wait for them. */
+const USES = ["answers", "views", "lists", "spare"] as const;
+type Use = (typeof USES)[number];
+
+/** The bytes of a response. */
+export interface Pieces {
+  readonly pieces: Uint8Array[];
+  /** What follows the pieces, and is read only as the client takes it. */
+  readonly rest?: AsyncIterator<Uint8Array> | undefined;
+}
+
+export interface Building {
+  readonly by: ResponseMemory;
+  readonly ended: Promise<void>;
+}
+
+export function bytesIn(pieces: readonly Uint8Array[]): number {
+  return pieces.reduce((sum, { length }) => sum + length, 0);
+}
+
+/**
+ * The memory in which one request builds and sends a long response. A build never waits for memory that
+ * clients hold: it fails with a `shortage`, and runs again once that is reserved.
+ */
+export class ResponseMemory {
+  readonly context: RequestContext;
+  shortage: { readonly use: Use; readonly bytes: number } | undefined;
+  /** Whether the response will serve other requests too, if it is gathered whole. */
+  isShared = false;
+  /** Whether the last page was larger than the least. Only then is the next one read ahead. */
+  isFast = false;
+  /** What the client has taken, and how long it took for that. */
+  readonly taken = { bytes: 0, timeMs: 0 };
+  readonly #of: Readonly<Record<Use | "slots" | "lateSlots", Reservation>>;
+  /** To be called when the build is dropped, or the request ends. */
+  readonly #releases: (() => void)[] = [];
+  /** Of the pieces that are unsent, and of the page that is being read. */
+  #bytes = 0;
+  #pageBytes = 0;
+  #isExclusive = false;
+  #isStreamed = false;
+  #isSending = false;
+
+  constructor(context: RequestContext) {
+    this.context = context;
+    const reservations = ([...USES, "slots", "lateSlots"] as const).map((use) => [
+      use,
+      context.reservation(use),
+    ]);
+    this.#of = Object.fromEntries(reservations);
+  }
+
+  onRelease(release: () => void): void {
+    if (this.context.isOpen) this.#releases.push(release);
+    else release();
+  }
+
+  /** Whether the response may keep a view of the state, and so be streamed. */
+  tryView(): boolean {
+    return this.#of.views.tryHold(VIEW_BYTES);
+  }
+
+  lackOfView(): CaucusError {
+    this.shortage = { use: "views", bytes: VIEW_BYTES };
+    return SHORTAGE;
+  }
+
+  /**
+   * For a response that stays whole, and has so many bytes by now. It reserves ahead in large steps, so
+   * that few builds are dropped.
+   * @throws a shortage
+   */
+  require(bytes: number): void {
+    this.context.check();
+    this.#bytes = bytes;
+    if (this.#isExclusive) this.count(Math.max(bytes, PAGE_BYTES));
+    if (bytes <= this.context.entrance.uncountedBytes || this.tryCover(bytes)) return;
+    const size = Math.max(bytes, 8 * this.#of.answers.bytes);
+    this.#of.answers.giveBack();
+    this.#require("answers", size > SHARED_BYTES_MAX ? EXCLUSIVE_BYTES : size);
+    this.#noteExclusive();
+    this.#of.spare.giveBack();
+  }
+
+  /** Makes what is reserved reach `bytes`, if that takes only memory for which nobody waits. */
+  tryCover(bytes: number): boolean {
+    const { answers, lists, spare } = this.#of;
+    const mayBorrow = this.isShared && !this.#isStreamed && bytes <= SHORT_LIST_BYTES;
+    const lacking = bytes - USES.reduce((sum, use) => sum + this.#of[use].bytes, 0);
+    return (
+      lacking <= 0 ||
+      this.#isExclusive ||
+      (spare.bytes + lacking <= spare.bytesMax / 2 && spare.tryGrow(lacking)) ||
+      (lists.bytes + lacking <= 2 * PAGE_BYTES && lists.tryBorrow(lacking)) ||
+      (mayBorrow && answers.tryBorrow(answers.bytes > 0 ? lacking : Math.max(lacking, PAGE_BYTES)))
+    );
+  }
+
+  /** Reads one page in a slot. `read` gets the size of the page, which is at least `bytesMin`. */
+  async readPage<Page>(bytesMin: number, read: (bytesMax: number) => Promise<Page>): Promise<Page> {
+    const { context, taken } = this;
+    if (bytesMin > PAGE_BYTES_MIN && !this.tryCover(this.#bytes + bytesMin)) {
+      if (this.#isSending) await this.#of.lists.hold(bytesMin, context.memoryWaitMs());
+      else this.#require("lists", bytesMin);
+    }
+    this.#pageBytes = bytesMin;
+    return this.inSlot(() => {
+      const wanted = taken.timeMs > 0 ? (taken.bytes * PAGE_MS) / taken.timeMs : PAGE_BYTES;
+      let bytes = Math.floor(Math.min(wanted, PAGE_BYTES));
+      while (bytes > VIEW_BYTES && !this.tryCover(this.#bytes + bytes)) bytes >>= 1;
+      this.isFast = bytes > VIEW_BYTES;
+      this.#pageBytes = Math.max(bytesMin, this.isFast ? bytes : PAGE_BYTES_MIN);
+      return read(this.#pageBytes);
+    });
+  }
+
+  /** H43: a slot is given back before its page is sent, so those who wait for one wait only for this node. */
+  async inSlot<Page>(read: () => Promise<Page>): Promise<Page> {
+    const use = this.taken.bytes < SHORT_LIST_BYTES ? "slots" : "lateSlots";
+    const slot = this.#of[use];
+    await slot.hold(SLOT_BYTES, this.context.memoryWaitMs());
+    try {
+      this.context.check();
+      return await read();
+    } finally {
+      slot.giveBack();
+    }
+  }
+
+  /**
+   * Takes pieces for as long as they fit in `bytesMax`, and in memory for which nobody waits. The others
+   * are left to be streamed. A response that is small by its bytes is always taken whole.
+   * @throws a shortage
+   */
+  async gather(
+    source: AsyncIterator<Uint8Array>,
+    bytesMax: number = EXCLUSIVE_BYTES,
+  ): Promise<Pieces> {
+    const pieces: Uint8Array[] = [];
+    const mayGrow = (bytes: number): boolean =>
+      bytes < bytesMax && this.tryView() && this.tryCover(bytes + PAGE_BYTES_MIN);
+    for (let bytes = 0; bytes < VIEW_BYTES || mayGrow(bytes); ) {
+      const { done, value } = await source.next();
+      if (done === true) return { pieces };
+      pieces.push(value);
+      bytes += value.length;
+      this.#bytes = bytes;
+    }
+    this.#isStreamed = true;
+    // What it has borrowed for a whole response must not be kept at its client's pace, so it begins again.
+    if (this.#of.answers.bytes > 0) this.#of.answers.giveBack();
+    else if (this.tryView()) return { pieces, rest: source };
+    throw this.lackOfView();
+  }
+
+  /** Ends the build. From now on, a client that reads nothing loses the response to one that waits. */
+  beginSending(bytes: number): void {
+    if (USES.every((use) => this.#of[use].bytes === 0)) this.require(bytes);
+    this.#isSending = true;
+    this.count(bytes);
+  }
+
+  /** Charges what is unsent now, and frees the rest. `isReading`: a further page is being read. */
+  count(unsentBytes: number, isReading = false): void {
+    const { answers, lists, spare, views } = this.#of;
+    const isUnread = this.#isSending && unsentBytes > 0;
+    if (!isReading) this.#pageBytes = 0;
+    this.#bytes = unsentBytes;
+    views.resize(views.bytes, isUnread);
+    let left = Math.max(0, unsentBytes + this.#pageBytes - views.bytes);
+    const held = [spare, lists, answers].filter(({ bytes }) => bytes > 0);
+    // An encoded page can be larger than what was reserved for it.
+    const payer = answers.bytes > 0 ? answers : (held[0] ?? (views.bytes > 0 ? lists : undefined));
+    for (const other of held.filter((each) => each !== payer)) {
+      other.resize(Math.min(other.bytes, left), isUnread);
+      left -= other.bytes;
+    }
+    payer?.resize(left, isUnread);
+  }
+
+  /** After a shortage: frees what the build has had, and waits for what it lacked, or until `wake`. */
+  async waitOutShortage(): Promise<void> {
+    const { bytes, use } = this.shortage as NonNullable<ResponseMemory["shortage"]>;
+    this.release(USES.indexOf(use));
+    await this.#of[use].hold(bytes, this.context.memoryWaitMs());
+    this.#noteExclusive();
+  }
+
+  /** A request that waits for another's build holds nothing. */
+  follow({ by, ended }: Building): Promise<void> {
+    by.isShared = true;
+    this.release();
+    return ended;
+  }
+
+  wake(): void {
+    if (!this.#isSending) for (const use of USES) this.#of[use].stopWaiting();
+  }
+
+  /** `heir` still sends the same response, and pays for it before its memory is offered to others. */
+  passTo(heir: ResponseMemory): void {
+    for (const use of USES) if (this.#of[use].bytes > 0) heir.#of[use].send(this.#of[use].bytes);
+  }
+
+  /** Frees all but the first `kept` of the budgets. */
+  release(kept = 0): void {
+    for (const release of this.#releases.splice(0)) release();
+    for (const use of USES.slice(kept)) this.#of[use].giveBack();
+    this.#isExclusive &&= kept > 0;
+    this.shortage = undefined;
+    this.#bytes = this.#pageBytes = 0;
+  }
+
+  #require(use: Use, bytes: number): void {
+    if (this.#of[use].tryHold(bytes)) return;
+    this.shortage = { use, bytes };
+    throw SHORTAGE;
+  }
+
+  #noteExclusive(): void {
+    if (this.#of.answers.bytes !== EXCLUSIVE_BYTES) return;
+    this.#isExclusive = true;
+    this.#of.answers.resize(Math.max(this.#bytes, PAGE_BYTES));
+  }
+}
