@@ -2,6 +2,7 @@
  * `npm run bench [name …]`: prints measurements, without judging them. Without a name, it measures
  * Caucus as a product, next to etcd if that is installed.
  */
+
 import { benchAttacks } from "./attacks/attack-bench.ts";
 import { type BenchRow, printRows } from "./bench-row.ts";
 import { benchFlaps, benchLocks } from "./client-bench.ts";
@@ -44,6 +45,7 @@ import { benchRestart } from "./restart-bench.ts";
 import { recordResults } from "./results/record-results.ts";
 import { benchAcls } from "./secured/acl-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
+import { benchSlow } from "./slow/slow-bench.ts";
 import { benchApply } from "./state/apply-bench.ts";
 import { benchLayouts } from "./state/layouts-bench.ts";
 import { benchScans } from "./state/scans-bench.ts";
@@ -80,6 +82,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   restart: benchRestart,
   scale: benchScale,
   secured: benchSecured,
+  slow: benchSlow,
 };
 
 /** Rates are printed together at the end, everything else immediately. */
