@@ -1,8 +1,10 @@
 /** The same few calls in each of the three APIs. etcd's go through its JSON gateway. */
+
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
 import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createSecureContext, type SecureContext } from "node:tls";
@@ -15,14 +17,19 @@ const IDLE_MS = 30_000;
 /** A context for each connection of a burst would stop the bystanders, who share this event loop. */
 const contexts = new WeakMap<Endpoint, SecureContext>();
 
+type Pace = (pieces: AsyncIterable<Buffer> | Iterable<Buffer>) => AsyncIterable<Buffer>;
+
 /** One client, with sockets of its own. From a shared pool, a burst would take those of the bystanders. */
 export class Connection {
   readonly #agent: Agent;
   readonly #node: Endpoint;
   readonly #token: string;
   readonly #signal: AbortSignal;
+  readonly #pace: Pace | undefined;
 
-  constructor(node: Endpoint, token: string, signal: AbortSignal) {
+  /** With `pace`, it sends bodies and reads responses through that. */
+  constructor(node: Endpoint, token: string, signal: AbortSignal, pace?: Pace) {
+    this.#pace = pace;
     if (node.tls && !contexts.has(node))
       contexts.set(node, createSecureContext({ ca: node.tls.ca }));
     const options = { keepAlive: true, timeout: IDLE_MS, secureContext: contexts.get(node) };
@@ -47,7 +54,11 @@ export class Connection {
   }
 
   /** Unless the status is 200, rejects with a message that begins with it. */
-  async open(line: string, body?: unknown, accept = "*/*"): Promise<IncomingMessage> {
+  async open(
+    line: string,
+    body?: unknown,
+    accept = "*/*",
+  ): Promise<Readable & Pick<IncomingMessage, "headers">> {
     const { apiAddress, tls } = this.#node;
     const [method, path] = line.split(" ");
     const headers = {
@@ -59,11 +70,21 @@ export class Connection {
     const sent = tls
       ? requestByTls(`https://${apiAddress}${path}`, options)
       : request(`http://${apiAddress}${path}`, options);
-    sent.on("error", () => {}).end(typeof body === "string" ? body : JSON.stringify(body));
+    const whole = typeof body === "string" ? body : JSON.stringify(body);
+    sent.on("error", () => {});
+    if (this.#pace === undefined || whole === undefined) sent.end(whole);
+    else Readable.from(this.#pace(piecesOf(whole))).pipe(sent);
     const [answer] = await once(sent, "response");
     if (answer.statusCode !== 200) throw new Error(`${answer.statusCode} ${await text(answer)}`);
-    return answer;
+    if (this.#pace === undefined) return answer;
+    return Object.assign(Readable.from(this.#pace(answer), { objectMode: false }), {
+      headers: answer.headers,
+    });
   }
+}
+
+function* piecesOf(body: string): Generator<Buffer> {
+  for (let at = 0; at < body.length; at += 8_192) yield Buffer.from(body.slice(at, at + 8_192));
 }
 
 export interface Api {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
-import { ask, clusterView, type NodeProcess } from "@caucus/cli/testing";
+import { ask, clusterView, type Endpoint, type NodeProcess } from "@caucus/cli/testing";
 import { APIS, Connection } from "./apis.ts";
 import { hadOutage, type Scene } from "./scene.ts";
 
@@ -12,6 +12,11 @@ const PATIENCE_MS = 120_000;
 const AFTERMATH_MS = 5_000;
 /** At first, the nodes still find space by dropping their logs. A refusal counts once it lasts so long. */
 const LASTING_MS = 4_000;
+
+/** In each API. They crawl for at least so long, with a pause after each piece. */
+const SLOW_CLIENTS = 10;
+const CRAWL_MS = 5_000;
+const CRAWL_PAUSE_MS = 250;
 
 /** The seed gives each disturbance another `node`. */
 export type Disturbance = (scene: Scene, node: NodeProcess) => Promise<void>;
@@ -89,8 +94,13 @@ export async function backUp(scene: Scene): Promise<void> {
 }
 
 /** Lists old keys in each API, at a member and at the agent. */
-async function listOld(scene: Scene, node: NodeProcess, prefix: string): Promise<void> {
-  const { cluster, etcdPorts, token, valueBytes } = scene;
+async function listOld(
+  scene: Scene,
+  node: NodeProcess,
+  prefix: string,
+  connect = (to: Endpoint) => new Connection(to, scene.token, new AbortController().signal),
+): Promise<void> {
+  const { cluster, etcdPorts, valueBytes } = scene;
   const posts = [node, ...cluster.agents].flatMap(
     (to) =>
       [
@@ -101,15 +111,13 @@ async function listOld(scene: Scene, node: NodeProcess, prefix: string): Promise
   const lists = [...posts, [APIS.etcd, etcdPorts[node.label - 1] ?? node] as const].map(
     async ([api, to]) => {
       const beganMs = performance.now();
-      const pairs = await api
-        .list(new Connection(to, token, new AbortController().signal), prefix)
-        .catch((thrown) => {
-          // S16: on a full disk, LMDB has no space to keep the revision of a list through a deletion.
-          const mayFail =
-            hadOutage(scene, beganMs) || (scene.hasSmallDisks && scene.engine === "lmdb");
-          if (!mayFail) scene.violations.add(`a list has failed: ${thrown}`);
-          return undefined;
-        });
+      const pairs = await api.list(connect(to), prefix).catch((thrown) => {
+        // S16: on a full disk, LMDB has no space to keep the revision of a list through a deletion.
+        const mayFail =
+          hadOutage(scene, beganMs) || (scene.hasSmallDisks && scene.engine === "lmdb");
+        if (!mayFail) scene.violations.add(`a list has failed: ${thrown}`);
+        return undefined;
+      });
       // Old keys are deleted all at once, or from the first on. So each revision has the last ones, or none.
       const all = scene.oldKeys.filter((key) => key.startsWith(prefix));
       const expected = all.slice(all.length - (pairs?.length ?? 0));
@@ -121,6 +129,41 @@ async function listOld(scene: Scene, node: NodeProcess, prefix: string): Promise
     },
   );
   await Promise.all(lists);
+}
+
+/** Clients of each API that read lists, and send a value, slowly until `ended`. Then each must finish. */
+async function crawl(scene: Scene, node: NodeProcess, ended: AbortSignal): Promise<void> {
+  const { cluster, etcdPorts, token } = scene;
+  const beganMs = performance.now();
+  const isSlow = () => !ended.aborted || performance.now() < beganMs + CRAWL_MS;
+  async function* slowly<Piece>(pieces: AsyncIterable<Piece> | Iterable<Piece>) {
+    for await (const piece of pieces) {
+      yield piece;
+      if (isSlow()) await sleep(CRAWL_PAUSE_MS);
+    }
+  }
+  const posts = [node, ...cluster.agents];
+  const slowAt = (to: Endpoint) => new Connection(to, token, new AbortController().signal, slowly);
+  const reads = Array.from({ length: SLOW_CLIENTS }, () => listOld(scene, node, "old/", slowAt));
+  const value = "s".repeat(256 * 1_024);
+  const puts = [
+    ...posts.flatMap((to) => [
+      () => slowAt(to).ask("PUT /api/kv/slow", value),
+      () => slowAt(to).ask("PUT /v1/kv/slow", value),
+    ]),
+    () =>
+      slowAt(etcdPorts[node.label - 1] ?? node).ask("POST /v3/kv/put", {
+        key: btoa("slow"),
+        value: btoa(value),
+      }),
+  ];
+  const sends = puts.map((put) =>
+    put().catch((thrown) => {
+      if (!hadOutage(scene, beganMs) && !scene.hasSmallDisks)
+        scene.violations.add(`a slow put has failed: ${thrown}`);
+    }),
+  );
+  await Promise.all([...reads, ...sends]);
 }
 
 /** Deletes keys of its own, and reverts that in several transactions. */
@@ -209,4 +252,11 @@ export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
       }
     }),
   revert,
+  async "slow clients"(scene, node) {
+    const ended = new AbortController();
+    const crawling = crawl(scene, node, ended.signal);
+    // A short list must end while the slow clients still crawl.
+    await listOld(scene, node, "old/10000").finally(() => ended.abort());
+    await crawling;
+  },
 };
