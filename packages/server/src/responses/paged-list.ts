@@ -152,11 +152,12 @@ export class PagedList<Page> {
     this.#options.view?.close();
   }
 
-  /** If the list is not one such page, nothing is read, and it can begin again at a later revision. */
+  /** If the list is not one such page, it begins again at a later revision. Its source may have read a part. */
   async #whole(keysMax: number, options: ListOptions): Promise<Page | undefined> {
     const page = await this.#read(keysMax, Object.assign(options, { keysMin: this.#limit }));
-    this.#isBegun = this.isDone;
-    return this.isDone ? page : undefined;
+    if (this.isDone) return page;
+    [this.next, this.keys, this.#isBegun] = [this.#source.range.from, 0, false];
+    return undefined;
   }
 
   async #read(keysMax: number, options: ListOptions): Promise<Page> {
