@@ -145,11 +145,8 @@ export function sent<Schema extends DescMessage>(
  * Admits a further request of a stream, once its turn has come. Beyond its rate or a throttle, the stream
  * is slowed down and not ended: that would end all of the client's watches or leases with it.
  */
-export async function pace(
-  { admission, config }: Server,
-  { context }: CallContext,
-  kind: RouteKind,
-): Promise<void> {
+export async function pace(server: Server, call: CallContext, kind: RouteKind): Promise<void> {
+  const [{ admission, config }, { context }] = [server, call];
   admission.traffic.count(context, 0, false);
   while (context.isOpen) {
     try {

@@ -51,11 +51,8 @@ export class LongReads {
   }
 
   /** @throws CaucusError `compacted` or `unavailable` */
-  count(
-    range: KeyRange,
-    revision: number,
-    { count, counts, ticket }: ListOptions,
-  ): Promise<number> {
+  count(range: KeyRange, revision: number, options: ListOptions): Promise<number> {
+    const { count, counts, ticket } = options;
     const { readers, require, state } = this.#parts;
     const member = require();
     if (member !== this.#member || counts === "anew") this.#history++;

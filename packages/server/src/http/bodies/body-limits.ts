@@ -9,10 +9,8 @@ import { errorCodes, type FastifyInstance, type FastifyRequest } from "fastify";
 export const SMALL_BODY_BYTES: number = 32 * 1024;
 
 /** Like `Reservation.hold`. The wait leaves the body a third of its request's time to arrive. */
-export function holdBody(
-  { context, server }: FastifyRequest,
-  bytes: number,
-): Promise<void> | undefined {
+export function holdBody(request: FastifyRequest, bytes: number): Promise<void> | undefined {
+  const { context, server } = request;
   return context.body.hold(bytes, context.memoryWaitMs((2 * server.server.requestTimeout) / 3));
 }
 
