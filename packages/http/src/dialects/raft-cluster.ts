@@ -74,9 +74,11 @@ function registerReads(app: TypedApp, prefix: string): void {
         keyValues: caller.keyValues,
         range: rangeOf(query.prefix, after),
         limit: limitMax,
+        bytesMax: LIST_BYTES_MAX,
         options: LOCAL,
       });
-      const entries = await list.onlyPage();
+      let entries = await list.page();
+      while (!list.isDone) entries = await list.page();
       const more = list.next !== undefined;
       if (more && limit === undefined) throw tooMany(entries.length);
       const items = entries.map(({ key, record }) => ({

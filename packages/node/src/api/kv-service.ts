@@ -130,8 +130,8 @@ export interface KeyListing {
   readonly isNextDead?: true;
   /** @internal What the record `next` would add to a page; 0 if that is not known. */
   readonly nextBytes?: number | undefined;
-  /** @internal What the `encoding` has made of so many keys. */
-  readonly encoded?: { readonly keys: number; readonly page: unknown } | undefined;
+  /** @internal What the `encoding` has made of so many keys, and bytes of keys and values. */
+  readonly encoded?: Readonly<{ keys: number; bytes?: number; page: unknown }> | undefined;
   /** The number of keys in the whole range, if that was asked for. */
   readonly count?: number;
   /** Pass it to the request for the next page to get the whole list of one moment. */

@@ -145,6 +145,7 @@ function listingOf(
   const valueBytes = found.map(({ stored }) => stored.valueBytes);
   const encoded = {
     keys: found.length,
+    bytes: entries.reduce((sum, { key, record }) => sum + key.length + record.value.length, 0),
     page: encode(entries, query.argument as never, valueBytes),
   };
   return Object.assign({ entries: [], next, revision, encoded }, end);

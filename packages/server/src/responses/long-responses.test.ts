@@ -73,6 +73,24 @@ test("H150: a cached response counts while it is sent, and serves no later revis
   }
 });
 
+test("H43: a build that began without a view is not streamed, even if one becomes free", async () => {
+  const { ask, exhaust } = setUp();
+  const free = exhaust("views");
+  const hadView: boolean[] = [];
+  const { response } = ask(0, {
+    async build(memory) {
+      hadView.push(memory.tryView());
+      free();
+      async function* pages() {
+        yield* [BYTES, BYTES];
+      }
+      return { revision: 5, ...(await memory.gather(pages(), 0)) };
+    },
+  });
+  assert.ok((await response).built.rest);
+  assert.deepEqual(hadView, [false, true]);
+});
+
 test("H150: if the client of a build goes, the next one builds the response", async () => {
   const { ask, heldMib } = setUp();
   const [first, second] = [ask(9), ask(9)];

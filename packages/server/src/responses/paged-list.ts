@@ -1,6 +1,6 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { compareBytes, LIST_BYTES_MAX } from "@caucus/kv";
+import { compareBytes } from "@caucus/kv";
 import type { KeyListing, KeyRange, KeyValues, ListOptions } from "@caucus/node";
 import { type PageEncoding, SMALL_PAGE_KEYS } from "@caucus/node/internal";
 import { PAGE_BYTES_MIN, type ResponseMemory } from "./response-memory.ts";
@@ -10,6 +10,8 @@ export interface ListSource<Page> {
   readonly range: KeyRange;
   /** The most keys of all pages together. Default: no limit. */
   readonly limit?: number;
+  /** Likewise, of keys and values. A page of unknown size, such as one without an encoding, is the last. */
+  readonly bytesMax?: number;
   readonly options: ListOptions;
   /** Without one, a page is the array of its entries. */
   readonly encoding?: PageEncoding<never, Page> | undefined;
@@ -19,6 +21,7 @@ export interface ListSource<Page> {
 const LOCAL = { consistency: "local", maxStaleMs: undefined } as const;
 /** About what a format adds to each key, so that a small page of short keys stays small. */
 const KEY_OVERHEAD_BYTES = 128;
+const UNKNOWN: number = Number.POSITIVE_INFINITY;
 
 /** The keys of a range at one revision: that of the first page, unless another one is asked for. */
 export class PagedList<Page> {
@@ -34,6 +37,7 @@ export class PagedList<Page> {
   readonly #memory: ResponseMemory | undefined;
   readonly #limit: number;
   #options: ListOptions;
+  #bytes = 0;
   #isBegun = false;
   #isNextDead = false;
   /** The size of the record `next`, as far as that is known. */
@@ -54,23 +58,30 @@ export class PagedList<Page> {
   }
 
   get isDone(): boolean {
-    return this.next === undefined || this.keys >= this.#limit;
+    const isFull = this.#bytes + this.#nextBytes > (this.#source.bytesMax ?? UNKNOWN);
+    return this.next === undefined || this.keys >= this.#limit || (isFull && this.keys > 0);
   }
 
-  /** The whole list if it is small enough to be read at once. Finding that out reads no large value. */
-  small(): Promise<Page | undefined> {
-    return this.#whole(SMALL_PAGE_KEYS, { pageSize: "small" });
+  /**
+   * The whole list if it is small enough to be read at once. Finding that out reads no large value.
+   * Otherwise it begins again at a later revision, although its source may have read a part.
+   */
+  async small(): Promise<Page | undefined> {
+    const page = await this.#read(SMALL_PAGE_KEYS, { pageSize: "small", keysMin: this.#limit });
+    if (this.isDone) return page;
+    [this.next, this.keys, this.#bytes, this.#isBegun] = [this.#source.range.from, 0, 0, false];
+    return undefined;
   }
 
   /** The next page. It can be empty: passing keys that did not exist at the revision takes time too. */
   page(): Promise<Page> {
-    const memory = this.#memory;
+    const [memory, total] = [this.#memory, this.#source.bytesMax];
     if (memory === undefined) return this.#read(this.pageKeys, {});
     return memory.readPage(this.#nextBytes, async (bytesMax) => {
       const keysMax = Math.min(this.pageKeys, Math.floor(bytesMax / KEY_OVERHEAD_BYTES));
       const isLarge = bytesMax > PAGE_BYTES_MIN && keysMax > SMALL_PAGE_KEYS;
       const options = {
-        bytesMax,
+        bytesMax: total === undefined ? bytesMax : Math.min(bytesMax, total - this.#bytes),
         isStrict: true,
         pageSize: isLarge ? "large" : undefined,
       } as const;
@@ -100,23 +111,6 @@ export class PagedList<Page> {
       this.#options = { ...this.#options, view };
     }
     return this.#from([await this.page()]);
-  }
-
-  /** For a response of one page: the first one that has keys, of the largest size. */
-  async onlyPage(): Promise<Page> {
-    const memory = this.#memory;
-    if (memory !== undefined && !memory.tryCover(LIST_BYTES_MAX)) {
-      const options = (bytesMax: number): ListOptions => ({ bytesMax, isStrict: true });
-      const short = await memory.readPage(0, (max) => this.#whole(LIST_LIMIT_MAX, options(max)));
-      if (short !== undefined) return short;
-      memory.require(LIST_BYTES_MAX);
-    }
-    for (;;) {
-      const read = (): Promise<Page> => this.#read(LIST_LIMIT_MAX, { pageSize: memory && "large" });
-      const page = await (memory?.inSlot(read) ?? read());
-      await this.#skipDeadKeys();
-      if (this.keys > 0 || this.isDone) return page;
-    }
   }
 
   /** Leaves out the keys before `key`. Returns whether there were any. */
@@ -152,19 +146,12 @@ export class PagedList<Page> {
     this.#options.view?.close();
   }
 
-  /** If the list is not one such page, it begins again at a later revision. Its source may have read a part. */
-  async #whole(keysMax: number, options: ListOptions): Promise<Page | undefined> {
-    const page = await this.#read(keysMax, Object.assign(options, { keysMin: this.#limit }));
-    if (this.isDone) return page;
-    [this.next, this.keys, this.#isBegun] = [this.#source.range.from, 0, false];
-    return undefined;
-  }
-
   async #read(keysMax: number, options: ListOptions): Promise<Page> {
     const { encoding } = this.#source;
     const limit = Math.min(keysMax, this.#limit - this.keys);
     const { encoded, entries } = await this.#advance(limit, Object.assign(options, { encoding }));
     this.keys += encoded?.keys ?? entries.length;
+    this.#bytes += encoded?.bytes ?? (encoded?.keys || entries.length ? UNKNOWN : 0);
     if (this.#isNextDead && this.isDone) await this.#skipDeadKeys();
     if (encoded !== undefined || encoding === undefined) return (encoded?.page ?? entries) as Page;
     // A list of which the caller may read nothing is not asked of the node.

@@ -59,6 +59,7 @@ export class ResponseMemory {
   #pageBytes = 0;
   #isExclusive = false;
   #isStreamed = false;
+  #lacksView = false;
   #isSending = false;
 
   constructor(context: RequestContext) {
@@ -75,9 +76,10 @@ export class ResponseMemory {
     else release();
   }
 
-  /** Whether the response may keep a view of the state, and so be streamed. */
+  /** Whether the response may keep a view, and so be streamed. A build that began without one gets none. */
   tryView(): boolean {
-    return this.#of.views.tryHold(VIEW_BYTES);
+    this.#lacksView ||= !this.#of.views.tryHold(VIEW_BYTES);
+    return !this.#lacksView;
   }
 
   lackOfView(): CaucusError {
@@ -116,7 +118,10 @@ export class ResponseMemory {
     );
   }
 
-  /** Reads one page in a slot. `read` gets the size of the page, which is at least `bytesMin`. */
+  /**
+   * H43: reads one page in a slot, which is given back before the page is sent. So those who wait for one
+   * wait only for this node. `read` gets the size of the page, which is at least `bytesMin`.
+   */
   async readPage<Page>(bytesMin: number, read: (bytesMax: number) => Promise<Page>): Promise<Page> {
     const { context, taken } = this;
     if (bytesMin > PAGE_BYTES_MIN && !this.tryCover(this.#bytes + bytesMin)) {
@@ -124,24 +129,16 @@ export class ResponseMemory {
       else this.#require("lists", bytesMin);
     }
     this.#pageBytes = bytesMin;
-    return this.inSlot(() => {
+    const slot = this.#of[taken.bytes < SHORT_LIST_BYTES ? "slots" : "lateSlots"];
+    await slot.hold(SLOT_BYTES, context.memoryWaitMs());
+    try {
+      context.check();
       const wanted = taken.timeMs > 0 ? (taken.bytes * PAGE_MS) / taken.timeMs : PAGE_BYTES;
       let bytes = Math.floor(Math.min(wanted, PAGE_BYTES));
       while (bytes > VIEW_BYTES && !this.tryCover(this.#bytes + bytes)) bytes >>= 1;
       this.isFast = bytes > VIEW_BYTES;
       this.#pageBytes = Math.max(bytesMin, this.isFast ? bytes : PAGE_BYTES_MIN);
-      return read(this.#pageBytes);
-    });
-  }
-
-  /** H43: a slot is given back before its page is sent, so those who wait for one wait only for this node. */
-  async inSlot<Page>(read: () => Promise<Page>): Promise<Page> {
-    const use = this.taken.bytes < SHORT_LIST_BYTES ? "slots" : "lateSlots";
-    const slot = this.#of[use];
-    await slot.hold(SLOT_BYTES, this.context.memoryWaitMs());
-    try {
-      this.context.check();
-      return await read();
+      return await read(this.#pageBytes);
     } finally {
       slot.giveBack();
     }
@@ -227,7 +224,7 @@ export class ResponseMemory {
     for (const release of this.#releases.splice(0)) release();
     for (const use of USES.slice(kept)) this.#of[use].giveBack();
     this.#isExclusive &&= kept > 0;
-    this.shortage = undefined;
+    [this.shortage, this.#lacksView] = [undefined, false];
     this.#bytes = this.#pageBytes = 0;
   }
 

@@ -1,8 +1,14 @@
 /** The route that lists keys: page by page, as a stream, or only their number. */
 import { LIST_LIMIT_DEFAULT, type ListBody, type ListQuery, listSchema } from "@caucus/api";
-import { compareBytes, type KeyRange, type ListOptions, onKeys } from "@caucus/node";
+import {
+  compareBytes,
+  type KeyRange,
+  LIST_BYTES_MAX,
+  type ListOptions,
+  onKeys,
+} from "@caucus/node";
 import type { Server } from "@caucus/server";
-import { type Built, type ListSource, PagedList } from "@caucus/server/internal";
+import { type ListSource, PagedList } from "@caucus/server/internal";
 import {
   firstAfter,
   invalid,
@@ -21,7 +27,8 @@ import { NDJSON_TYPE, streamOfLines } from "./list-stream.ts";
 import { JSON_PAGE } from "./record-json.ts";
 
 const JSON_TYPE = "application/json; charset=utf-8";
-const BODY_START: Uint8Array = Buffer.from('{"entries":');
+const BODY_START: Uint8Array = Buffer.from('{"entries":[');
+const COMMA = 0x2c;
 
 export function registerKeyList(app: TypedApp, server: Server): void {
   app.get("/api/kv", { ...ON_KEY, schema: listSchema }, async (request, reply) => {
@@ -68,23 +75,37 @@ async function sendPage(
     return void reply
       .header(REVISION_HEADER, first.latest)
       .type(JSON_TYPE)
-      .send(Buffer.concat(bodyOf(first, small).pieces));
+      .send(Buffer.concat([BODY_START, small.subarray(1, -1), endOf(first)]));
   const response = await server.longResponses.get(context, {
     permissions: [onKeys("read", source.range)],
     name: url,
     revision: first.latest,
     async build(memory) {
-      const list = new PagedList(source, memory);
-      return bodyOf(list, await list.onlyPage());
+      const list = new PagedList({ ...source, bytesMax: LIST_BYTES_MAX }, memory);
+      const pieces = await memory.gather(bodyOf(list, await list.pages()));
+      return { revision: list.latest, ...pieces };
     },
   });
   sendLong(reply.header(REVISION_HEADER, response.built.revision).type(JSON_TYPE), response);
 }
 
-/** A `ListBody`. */
-function bodyOf({ latest, next, revision }: PagedList<Uint8Array>, entries: Uint8Array): Built {
-  const end = Buffer.from(`,"more":${next !== undefined},"revision":${revision}}`);
-  return { revision: latest, pieces: [BODY_START, entries, end] };
+/** A `ListBody`, from pages that are arrays of its entries. */
+async function* bodyOf(
+  list: PagedList<Uint8Array>,
+  pages: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  yield BODY_START;
+  let skipped = 1;
+  for await (const page of pages) {
+    if (page.length === "[]".length) continue;
+    yield page.fill(COMMA, 0, 1).subarray(skipped, -1);
+    skipped = 0;
+  }
+  yield endOf(list);
+}
+
+function endOf({ next, revision }: PagedList<Uint8Array>): Uint8Array {
+  return Buffer.from(`],"more":${next !== undefined},"revision":${revision}}`);
 }
 
 async function streamList(
