@@ -9,7 +9,7 @@ const SMALL_BURST = { burstRanges: 15 };
 
 /** Further disturbances are added to a seed, so that the combinations which have found faults stay. */
 const DRAWN = Object.keys(DISTURBANCES).slice(0, 10);
-const ADDED: Readonly<Record<number, readonly string[]>> = { 3: ["slow clients"], 8: ["revert"] };
+const ADDED: Readonly<Record<number, readonly string[]>> = { 4: ["slow clients"], 8: ["revert"] };
 
 for (let seed = 1; seed <= 10; seed++) {
   const names = [...chooseDisturbances(seed, DRAWN), ...(ADDED[seed] ?? [])];
