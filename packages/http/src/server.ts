@@ -28,7 +28,6 @@ import { registerDialects, servedDialects } from "./dialects/register-dialects.t
 import { answerClientError } from "./errors/client-error.ts";
 import { formatSchemaErrors } from "./errors/schema-error.ts";
 import { forwardRoutes } from "./forwarding/forward-routes.ts";
-import { SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
 import { declareHttpSeries } from "./hooks/http-series.ts";
 import { type DeclaredRoute, RouteTable } from "./hooks/route-table.ts";
@@ -71,7 +70,7 @@ import { registerServiceRoutes } from "./routes/services/services.ts";
 import { registerSocketRoute } from "./routes/socket/socket.ts";
 import { registerTransactionRoutes } from "./routes/txn/transactions.ts";
 import { registerWatchRoutes } from "./routes/watch/watch.ts";
-import { compileSchemasOnDemand } from "./schemas/schema-compilers.ts";
+import { compileSchemasOnDemand, NO_COMPILERS } from "./schemas/schema-compilers.ts";
 import type { SchemaTypes } from "./schemas/schema-types.ts";
 import { UpgradableRequest } from "./websockets/upgradable-request.ts";
 
@@ -128,7 +127,7 @@ export async function createHttpServer(
   let closed: Promise<void> | undefined;
   const feed = createFeed(config);
   const dialects = servedDialects(config);
-  const routes = new RouteTable(app, dialects, SWAGGER_UI_PREFIX);
+  const routes = new RouteTable(app, dialects);
   app.addHook("onRoute", ({ access }) => {
     if (security !== undefined && access !== "public") refusals.expect(access);
   });
@@ -205,6 +204,7 @@ function createFastify(config: HttpServerConfig): FastifyInstance {
       connectionsCheckingInterval: Math.min(1_000, config.headersTimeoutMs),
     },
     routerOptions: { maxParamLength: HEAD_BYTES_MAX },
+    schemaController: NO_COMPILERS,
     schemaErrorFormatter: formatSchemaErrors,
     frameworkErrors: (error, request, reply) => {
       sendThrown(request, reply as never, error);
@@ -262,8 +262,8 @@ async function registerRoutes(
   addErrorHook(app, config.logger);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
   forwardRoutes(app, context.forwarder);
-  holdToDeclarations(app, SWAGGER_UI_PREFIX);
-  await registerOpenApi(app, config.service.status().version, context.dialects);
+  holdToDeclarations(app);
+  registerOpenApi(app, config.service.status().version, context.dialects);
   const typed = app.withTypeProvider<SchemaTypes>();
   registerKvRoutes(typed, context);
   registerTransactionRoutes(typed, context);

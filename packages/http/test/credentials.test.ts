@@ -15,7 +15,7 @@ const WHOAMI = "GET /api/auth/whoami";
 
 test("H100: a route that does not say who may use it can't be registered", () => {
   const app = fastify();
-  new RouteTable(app, [], "/docs");
+  new RouteTable(app, []);
   assert.throws(
     () => app.get("/docs-of-mine", async () => ""),
     /GET \/docs-of-mine must declare its access/,

@@ -19,7 +19,7 @@ export interface DeclaredRoute extends HttpRoute {
   readonly url: string;
 }
 
-/** Stands for a path that has no route, and for the routes of a library, which can't declare anything. */
+/** Stands for a path that has no route. */
 export const UNKNOWN_ROUTE: HttpRoute = { access: "public", kind: "plain", servedBy: "node" };
 
 /** Enough for the path of a heartbeat, whose names may be percent-encoded. */
@@ -37,11 +37,10 @@ export class RouteTable {
   readonly all: DeclaredRoute[] = [];
   readonly #dialects: readonly Dialect[];
 
-  constructor(app: FastifyInstance, dialects: readonly Dialect[], libraryPrefix: string) {
+  constructor(app: FastifyInstance, dialects: readonly Dialect[]) {
     this.#dialects = dialects;
     app.addHook("onRoute", (route) => {
       const { method, url } = route;
-      if (`${url}/`.startsWith(`${libraryPrefix}/`)) Object.assign(route, UNKNOWN_ROUTE);
       const { access, keyOf, kind, servedBy = "member" } = route;
       assert(
         access !== undefined && kind !== undefined,

@@ -1,132 +1,11 @@
-/** Serves the OpenAPI document and Swagger UI. */
+/** Serves the OpenAPI document and Swagger UI. Few nodes are ever asked, so both load at first use. */
 
-import { problemResponses } from "@caucus/api";
-import { ERROR_REASONS } from "@caucus/base";
-import type { HttpRoute } from "@caucus/server/internal/http";
 import { ofNode } from "@caucus/server/internal/http";
-import swagger from "@fastify/swagger";
-import type { FastifySwaggerUiOptions } from "@fastify/swagger-ui";
-import swaggerUi from "@fastify/swagger-ui";
-import type { FastifyInstance, FastifySchema } from "fastify";
+import type { FastifyInstance, RouteOptions } from "fastify";
 import { SWAGGER_UI_PREFIX } from "../hooks/browser-guard.ts";
-import { CLUSTER_HEADER, describeClusterHeader } from "../hooks/cluster-header.ts";
 import type { Dialect } from "../route-context.ts";
-import { dialectPrefix } from "../schemas/dialect-names.ts";
 
-/**
- * Allows only assets from this server. All of them are in the package, so the page works without a
- * network. The library's own policy would allow an external validator, and would make browsers use
- * HTTPS, which this server does not speak.
- */
-const CONTENT_POLICY =
-  "default-src 'self'; base-uri 'self'; form-action 'self'; frame-ancestors 'none'; object-src 'none'; " +
-  "img-src 'self' data:; style-src 'self' 'unsafe-inline'";
-
-/** The tag of all routes of a dialect, both at the root and under its prefix. */
-export function dialectTag({ name }: Dialect): string {
-  return `dialect ${name}`;
-}
-
-interface Described {
-  readonly schema: FastifySchema;
-  readonly url: string;
-}
-
-/** Collects the schemas of all routes that are registered later. Serves `/spec` and Swagger UI. */
-export async function registerOpenApi(
-  app: FastifyInstance,
-  version: string,
-  dialects: readonly Dialect[],
-): Promise<void> {
-  await app.register(swagger, {
-    openapi: {
-      openapi: "3.1.0",
-      info: {
-        title: "Caucus",
-        version,
-        description:
-          "A distributed key-value store. [The dashboard](/ui/) shows this cluster.\n\nErrors are application/problem+json; for a failed write, " +
-          "`outcome` says whether it may have taken effect. Every response names the cluster of its node " +
-          `in the header ${CLUSTER_HEADER}. If a request names a cluster there, all others refuse it.`,
-      },
-      components: {
-        securitySchemes: SECURITY_SCHEMES,
-        schemas: {
-          ErrorReason: {
-            type: "string",
-            enum: Object.keys(ERROR_REASONS),
-            description: describeReasons(),
-          },
-        },
-      },
-      tags: [
-        { name: "keys", description: "Reading and writing keys" },
-        { name: "leases", description: "Keys that are deleted when their owner is gone" },
-        { name: "locks", description: "One holder at a time, with a queue and fencing tokens" },
-        { name: "elections", description: "One leader at a time, which others can observe" },
-        { name: "services", description: "Registering instances, and finding healthy ones" },
-        { name: "access", description: "Tokens, roles, users and quotas" },
-        { name: "cluster", description: "Members and their state" },
-        { name: "admin", description: "Changing the cluster" },
-        { name: "agents", description: "How agents take part in the registry; not for clients" },
-        { name: "health", description: "For supervisors and load balancers" },
-        { name: "metrics", description: "For monitoring" },
-        ...dialects
-          .filter(({ summary }) => summary !== undefined)
-          .map((dialect) => ({
-            name: dialectTag(dialect),
-            description: `${dialect.summary}. Served at the root and under ${dialectPrefix(dialect.name)}.`,
-          })),
-      ],
-    },
-    transformObject: (described) =>
-      "openapiObject" in described
-        ? describeClusterHeader(described.openapiObject)
-        : described.swaggerObject,
-    transform: ({ route, schema, url }) =>
-      describeWildcard({ schema: describeAccess(describeRefusals(schema), route.access), url }),
-  });
-  // Built once: all routes are registered before the first request.
-  let text: string | undefined;
-  app.get("/spec", ofNode("public", specSchema), async (_request, reply) => {
-    text ??= JSON.stringify(app.swagger());
-    return reply.type("application/json; charset=utf-8").send(text);
-  });
-  await app.register(swaggerUi, {
-    routePrefix: SWAGGER_UI_PREFIX,
-    ...SWAGGER_LOOK,
-    staticCSP: CONTENT_POLICY,
-    // With this many routes, only those in view are in the page, so a browser's search misses the rest.
-    uiConfig: { url: "/spec", tryItOutEnabled: true, filter: true },
-  });
-}
-
-const SECURITY_SCHEMES = {
-  bearer: {
-    type: "http",
-    scheme: "bearer",
-    description:
-      "A token or a JWT. A client certificate does as well. A cluster without a secret needs none.",
-  },
-} as const;
-
-/** H47: any route can refuse an option, and run out of time. */
-function describeRefusals(schema: FastifySchema = {}): FastifySchema {
-  return { ...schema, response: { ...problemResponses, ...(schema.response ?? {}) } };
-}
-
-function describeAccess(schema: FastifySchema, access: HttpRoute["access"]): FastifySchema {
-  if (access === "public") return schema;
-  return { ...schema, security: [{ bearer: access === "credential" ? [] : [access] }] };
-}
-
-function describeReasons(): string {
-  return Object.entries(ERROR_REASONS)
-    .map(([reason, meaning]) => `- \`${reason}\`: ${meaning}`)
-    .join("\n");
-}
-
-const specSchema = {
+const SPEC_SCHEMA = {
   tags: ["cluster"],
   summary: "This document.",
   response: {
@@ -134,33 +13,34 @@ const specSchema = {
   },
 } as const;
 
-/** OpenAPI has no wildcards: the rest of the path is the parameter `key`. */
-function describeWildcard({ schema, url }: Described): Described {
-  const params = schema.params as { readonly properties: { readonly "*": object } } | undefined;
-  if (!url.endsWith("/*") || params === undefined) return { schema, url };
-  return {
-    schema: { ...schema, params: { type: "object", properties: { key: params.properties["*"] } } },
-    url: `${url.slice(0, -1)}:key`,
+/** Describes all routes that are registered later. */
+export function registerOpenApi(
+  app: FastifyInstance,
+  version: string,
+  dialects: readonly Dialect[],
+): void {
+  let loading: Promise<FastifyInstance> | undefined;
+  const routes: RouteOptions[] = [];
+  const site = (): Promise<FastifyInstance> => {
+    loading ??= import("./openapi-site.ts").then(({ createSite }) =>
+      createSite(routes, version, dialects),
+    );
+    return loading;
   };
+  for (const path of [SWAGGER_UI_PREFIX, `${SWAGGER_UI_PREFIX}/*`])
+    app.get(path, ofNode("public", { hide: true }), async (request, reply) => {
+      const { routing } = await site();
+      for (const [name, value] of Object.entries(reply.getHeaders()))
+        if (value !== undefined) reply.raw.setHeader(name, value);
+      routing(request.raw, reply.hijack().raw);
+    });
+  app.addHook("onRoute", (route) => {
+    if (route.method !== "HEAD") routes.push(route);
+  });
+  let text: string | undefined;
+  app.get("/spec", ofNode("public", SPEC_SCHEMA), async (_request, reply) => {
+    const described = await site();
+    text ??= JSON.stringify(described.swagger());
+    return reply.type("application/json; charset=utf-8").send(text);
+  });
 }
-
-/** Three connected nodes, one of them elected. The colours suit the dark bar of Swagger UI. */
-const EMBLEM = `<g fill="none" stroke="#8ab4d8" stroke-width="2"><path d="M16 8 7 23h18z"/></g>
-<g fill="#8ab4d8"><circle cx="7" cy="23" r="4"/><circle cx="25" cy="23" r="4"/></g>
-<circle cx="16" cy="8" r="5" fill="#f2b84b"/>`;
-
-const ICON = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">${EMBLEM}</svg>`;
-
-const LOGO = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 132 32">${EMBLEM}
-<text x="40" y="23" fill="#fff" font-family="sans-serif" font-size="21" font-weight="600">Caucus</text></svg>`;
-
-/** Shows our name and logo in place of the framework's. */
-const SWAGGER_LOOK: Pick<FastifySwaggerUiOptions, "logo" | "theme"> = {
-  logo: { type: "image/svg+xml", content: LOGO },
-  theme: {
-    title: "Caucus",
-    favicon: [
-      { filename: "icon.svg", rel: "icon", type: "image/svg+xml", sizes: "any", content: ICON },
-    ],
-  },
-};

@@ -21,3 +21,8 @@ export const DIALECTS: readonly DialectName[] = [
 export function dialectPrefix(name: DialectName): string {
   return `/dialects/${name}`;
 }
+
+/** The tag of all routes of a dialect, both at the root and under its prefix. */
+export function dialectTag({ name }: { readonly name: string }): string {
+  return `dialect ${name}`;
+}

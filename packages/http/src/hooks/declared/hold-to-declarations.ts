@@ -37,13 +37,12 @@ const NOTHING_BYTES_MAX = 8;
 const FIELDS = /^\s*(\{\s*"|[\w-]+=)/;
 
 /**
- * Concerns all routes that are registered later, except those of a library under `foreignPrefix`. A
- * request that an agent passes on is judged by the member.
+ * Concerns all routes that are registered later. A request that an agent passes on is judged by the
+ * member.
  */
-export function holdToDeclarations(app: FastifyInstance, foreignPrefix: string): void {
+export function holdToDeclarations(app: FastifyInstance): void {
   const parameters = new Set<string>();
   app.addHook("onRoute", (route) => {
-    if (`${route.url}/`.startsWith(`${foreignPrefix}/`)) return;
     const { body, querystring } = route.schema ?? {};
     const declared = namesIn(querystring);
     for (const name of declared) parameters.add(plain(name));
