@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { dirname, join, relative, resolve, sep } from "node:path";
+import { pathToFileURL } from "node:url";
 import { build, type OnResolveArgs, type Plugin } from "esbuild";
 
 const SOURCES = resolve(import.meta.dirname, "../../../packages/cli/dist/src");
@@ -15,6 +16,7 @@ const BUNDLE = join(SOURCES, "../bundle/caucus.js");
 const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
 /** Those that only ask a cluster. */
 const CLIENT_COMMANDS = /^\.\/commands\/(keys\/|locks\/|cluster\/(members|status)-)/;
+const NODE_COMMANDS = /^\.\/commands\/node\/(node|log-level)-command/;
 const BUNDLED_PACKAGES = ["@caucus/base", "@caucus/base/denied-access", "@caucus/client"];
 
 /** Returns how the bundle imports a module, or undefined if the module is part of the bundle. */
@@ -66,6 +68,8 @@ const ORIGINS: Plugin = {
           ? `new URL(${JSON.stringify(fromBundle(path))}, bundleUrl).href`
           : `urlInLibrary(${JSON.stringify(inLibrary)})`;
       const contents = readFileSync(path, "utf8")
+        // esbuild bundles what a plain `require` names, and still runs it only at that call.
+        .replaceAll(/createRequire\(import\.meta\.url\)(?=\(\s*"@fastify)/g, "require")
         .replaceAll("import.meta.url", url)
         .replaceAll(/\b__dirname\b/g, `folderOfUrl(${url})`);
       return { contents };
@@ -73,8 +77,36 @@ const ORIGINS: Plugin = {
   },
 };
 
-/** A function, because Node.js 20 can keep the compiled code of scripts, but not that of modules. */
-const NODE_BANNER = `(async (bundleUrl) => {
+/** Computing the names of all variables loads every command, so the bundles get only the result. */
+const KNOWN_VARIABLES: Plugin = {
+  name: "known-variables",
+  setup({ onLoad }) {
+    onLoad({ filter: /known-variables\.js$/ }, async ({ path }) => {
+      const { knownVariables } = await import(pathToFileURL(path).href);
+      const { COMMANDS } = await import(pathToFileURL(join(SOURCES, "commands.js")).href);
+      const names = JSON.stringify(await knownVariables(COMMANDS));
+      return { contents: `export const knownVariables = async () => ${names};` };
+    });
+  },
+};
+
+/** The text of a bundle stays in memory, so that of a node leaves out the other commands. */
+const OTHER_COMMANDS: Plugin = {
+  name: "other-commands",
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\/commands\// }, ({ importer, path }) =>
+      importer === join(SOURCES, "commands.js") && !NODE_COMMANDS.test(path)
+        ? { path: fromBundle(join(SOURCES, path)), external: true }
+        : undefined,
+    );
+  },
+};
+
+/**
+ * A function, because Node.js 20 can keep the compiled code of scripts, but not that of modules.
+ * V8 would take four times the memory to compile an arrow function, and malloc would keep that.
+ */
+const NODE_BANNER = `(async function (bundleUrl) {
 "use strict";
 const require = process.getBuiltinModule("node:module").createRequire(bundleUrl);
 const folderOfUrl = (url) => require("node:path").dirname(require("node:url").fileURLToPath(url));
@@ -94,14 +126,19 @@ await build({
   banner: { js: NODE_BANNER },
   footer: { js: "})" },
   platform: "node",
-  // The text stays in memory, and takes twice as much if one comment in it is not ASCII.
   minifyWhitespace: true,
   legalComments: "none",
   lineLimit: 200,
-  external: ["*.wasm"],
+  // Few nodes ever need these two libraries.
+  external: ["*.wasm", "re2js", "yaml"],
   supported: { "dynamic-import": false },
-  plugins: [BUILT_INS, ORIGINS],
+  plugins: [BUILT_INS, OTHER_COMMANDS, KNOWN_VARIABLES, ORIGINS],
 });
+
+// One character beyond ASCII would make V8 keep the whole text with two bytes for each.
+const lines = readFileSync(NODE_BUNDLE, "utf8").split("\n");
+const wide = lines.find((line) => /\P{ASCII}/u.test(line));
+if (wide !== undefined) throw new Error(`the bundle of a node must be ASCII; escape: ${wide}`);
 
 await build({
   entryPoints: [join(SOURCES, "main.js")],
@@ -112,7 +149,7 @@ await build({
   define: { "performance.now": "uptimeMs" },
   banner: { js: "const uptimeMs = () => process.uptime() * 1000;" },
   platform: "node",
-  plugins: [BUILT_INS, EXTERNALS],
+  plugins: [BUILT_INS, EXTERNALS, KNOWN_VARIABLES],
 });
 
 execFileSync(process.execPath, [

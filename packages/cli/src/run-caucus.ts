@@ -8,9 +8,9 @@ import { commandFirst, withSubcommands } from "./framework/command/command-words
 import { EXIT_CODES, type Exit, ExitError, exitNameOf } from "./framework/command/exit-codes.ts";
 import { hasLostBytes } from "./framework/command/given-text.ts";
 import { overviewText } from "./framework/command/help-text.ts";
-import type { AnySchema } from "./framework/command/option-schema.ts";
 import { guardedErrors, guardedOutput, terminalText } from "./framework/command/terminal-text.ts";
-import { unknownVariables } from "./framework/config/read-environment.ts";
+import { unknownVariables, variableNames } from "./framework/config/read-environment.ts";
+import { knownVariables } from "./known-variables.ts";
 
 /** The whole program: runs one command and returns the exit code of the process. */
 export async function runCaucus(
@@ -133,24 +133,21 @@ function asksForText(argument: string): boolean {
   return ["-h", "--help", "-V", "--version"].includes(argument);
 }
 
-/** Loads all commands before it objects to a variable, which may belong to another command. */
+/** A variable that this command does not know may belong to another one. */
 async function checkVariables(
   command: CliCommand,
   rest: readonly string[],
   sources: readonly CommandSource[],
   { environment, stderr }: CommandContext,
 ): Promise<void> {
-  if (unknownVariables(schemasOf([command]), environment).length === 0) return;
+  const own = withSubcommands([command]);
+  if (unknownVariables(variableNames(own), environment).length === 0) return;
   const line = `${[command.name, ...rest].join(" ")} `;
-  const running = withSubcommands([command]).findLast(({ name }) => line.startsWith(`${name} `));
-  const unknown = unknownVariables(schemasOf(await loadAll(sources)), environment, running?.schema);
+  const running = own.findLast(({ name }) => line.startsWith(`${name} `));
+  const unknown = unknownVariables(await knownVariables(sources), environment, running?.schema);
   const refused = unknown.find(({ kind }) => kind === "error");
   if (refused !== undefined) throw new ExitError("usage", refused.message);
   for (const { message } of unknown) stderr.write(`caucus: warning: ${printable(message)}\n`);
-}
-
-function schemasOf(commands: readonly CliCommand[]): readonly AnySchema[] {
-  return withSubcommands(commands).map(({ schema }) => schema);
 }
 
 /** Whether a failed write took effect: the user must know before trying again. */

@@ -8,6 +8,8 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { freePorts } from "@caucus/base/testing";
 import { bundlesIn, bundleTrace } from "@caucus/base/testing/internal";
+import { COMMANDS } from "../src/commands.ts";
+import { knownVariables } from "../src/known-variables.ts";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
@@ -53,6 +55,30 @@ test("a command that asks a cluster loads no node, no server and no parser of fi
     "client",
   ]);
   assert.ok((await packagesLoadedBy("node", "--help")).has("http"), "this test sees nothing");
+});
+
+test("no documented variable makes a client command load the server", async () => {
+  const pages = ["operating/configuration", "reference/commands"].map((page) =>
+    readFileSync(new URL(`../../../../docs/${page}.md`, import.meta.url), "utf8"),
+  );
+  const known = await knownVariables(COMMANDS);
+  const documented: string[] = pages.join().match(/\bCAUCUS_[A-Z_]+\b/g) ?? [];
+  assert.ok(documented.includes("CAUCUS_DATA_DIR") && known.includes("CAUCUS_DATA_DIR"));
+  const names = [...known, ...documented, "CAUCUS_OF_A_SCRIPT"];
+  const variables = Object.fromEntries(names.map((name) => [name, "1"]));
+  for (const command of ["kv get k", "lease list", "members", "status", "service list"]) {
+    // These values make the command fail, but only after it has judged the names.
+    const loaded = await packagesLoadedIn(
+      (env) =>
+        startProgram(process.execPath, [CAUCUS_BIN, ...command.split(" ")], {
+          ...env,
+          ...variables,
+        }).ended,
+    );
+    assert.ok(loaded.has("cli"), "this test sees nothing");
+    for (const server of ["node", "kv", "storage", "server", "http", "fastify"])
+      assert.ok(!loaded.has(server), `caucus ${command} loads ${server}`);
+  }
 });
 
 test("a command that runs nodes in other processes loads no server itself", async () => {

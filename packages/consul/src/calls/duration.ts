@@ -1,7 +1,7 @@
 import { invalid, quote } from "@caucus/server/internal/http";
 
 const UNIT_MS = { ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, ms: 1, s: 1e3, m: 6e4, h: 36e5 } as const;
-const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g;
+const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g;
 const LENGTH_MAX = 64;
 
 /** Reads a duration as Go writes it, or a number of nanoseconds. Rounds up to whole ms. */

@@ -9,6 +9,7 @@ import {
   levelOfRustLog,
   readEnvironment,
   unknownVariables,
+  variableNames,
   withoutOwnVariables,
 } from "./read-environment.ts";
 
@@ -31,8 +32,14 @@ function messageOf(environment: Environment): string {
 
 function unknownIn(environment: Environment): string | undefined {
   const schemas = [NODE_SCHEMA as AnySchema, STATUS_SCHEMA as AnySchema];
-  return unknownVariables(schemas, environment, NODE_SCHEMA as AnySchema)[0]?.message;
+  return unknownVariables(
+    variableNames(schemas.map((schema) => ({ schema }))),
+    environment,
+    NODE_SCHEMA as AnySchema,
+  )[0]?.message;
 }
+
+const OF_NODE = variableNames([{ schema: NODE_SCHEMA as AnySchema }]);
 
 describe("the environment", () => {
   it("S1-28: says every option under its name and its aliases; empty is not set", () => {
@@ -93,7 +100,7 @@ describe("the environment", () => {
 
   it("only warns of a variable that resembles none of ours", () => {
     for (const name of ["VERSION", "HOME", "UID", "IP", "IMAGE", "URL", "HOST", "NAME", "NODES"]) {
-      const found = unknownVariables([NODE_SCHEMA as AnySchema], { [`CAUCUS_${name}`]: "1" });
+      const found = unknownVariables(OF_NODE, { [`CAUCUS_${name}`]: "1" });
       assert.deepEqual(
         found.map(({ kind }) => kind),
         ["warning"],

@@ -62,22 +62,26 @@ export interface UnknownVariable {
   readonly message: string;
 }
 
+/** The variables that any of the commands reads, each once. */
+export function variableNames(commands: readonly { readonly schema: AnySchema }[]): string[] {
+  const names = commands.flatMap(({ schema }) => [...variablesOf(schema).keys()]);
+  return [...new Set([...names, SECRET_VARIABLE])];
+}
+
 /**
- * The `CAUCUS_` variables that none of the schemas knows. One that was surely meant for Caucus is an
+ * The `CAUCUS_` variables that are not among the known ones. One that was surely meant for Caucus is an
  * error. Others may belong to a script, as CAUCUS_VERSION does. `running` is the command's own schema.
  */
 export function unknownVariables(
-  schemas: readonly AnySchema[],
+  known: readonly string[],
   environment: Environment,
   running: AnySchema = {},
 ): readonly UnknownVariable[] {
-  const known = new Set(schemas.flatMap((schema) => [...variablesOf(schema).keys()]));
-  known.add(SECRET_VARIABLE);
   const objection = (name: string): UnknownVariable => {
     const flag = [...namesOf(running).keys()].find((option) => variableName(option) === name);
     const reason = REFUSED[name] ?? (flag && `--${flag} can be given only as a flag`);
     if (reason !== undefined) return { kind: "error", message: `${name} is refused: ${reason}` };
-    const meant = [...known].find((real) => isNearMiss(name, real));
+    const meant = known.find((real) => isNearMiss(name, real));
     return meant === undefined
       ? {
           kind: "warning",
@@ -87,7 +91,7 @@ export function unknownVariables(
   };
   return Object.keys(environment)
     .filter((name) => name.startsWith(PREFIX) && environment[name])
-    .filter((name) => !known.has(name) && !SERVICE_LINK.test(name))
+    .filter((name) => !known.includes(name) && !SERVICE_LINK.test(name))
     .map(objection);
 }
 

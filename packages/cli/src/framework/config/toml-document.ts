@@ -77,7 +77,8 @@ function hintFor(line: string, message: string): string {
     return "; the line has a no-break space, as text from a web page may";
   if (/^\s*(\{|---|[\w-]+:(\s|$))/.test(line)) return "; the file must be TOML, not JSON or YAML";
   const value = /^\s*[\w."'-]+\s*=\s*\[?\s*([^#]*)/.exec(line)?.[1]?.trim() ?? "";
-  if (/^[“”„‘’«]/.test(value)) return '; quotes must be straight ones, as in "text"';
+  if (/^[\u201c-\u201e\u2018\u2019\u00ab]/.test(value))
+    return '; quotes must be straight ones, as in "text"';
   if (/^"[^"]*\\/.test(value))
     return "; text with backslashes needs single quotes, as in 'C:\\data'";
   if (/^(true|false|yes|no|on|off)$/i.test(value))
