@@ -1,7 +1,10 @@
 /** What other packages of Caucus need. It is not offered to users, and may change. */
 export { areEqualBytes } from "./equal-bytes.ts";
 export { isOfBolt, otherThanBinary, otherThanText, SIGNATURE_BYTES } from "./file-signatures.ts";
+export { everySecond, untilMultipleMs } from "./housekeeping.ts";
+export { noteLag, takeLags } from "./loop-lag.ts";
 export {
+  extraCacheBytes,
   FULL_MEMORY_MB,
   MEMORY,
   MEMORY_MB_MIN,

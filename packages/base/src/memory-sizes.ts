@@ -2,7 +2,7 @@
 
 const MIB = 1_024 * 1_024;
 
-/** With this sum, in MB, every part has its full size. The system's file cache makes good use of more. */
+/** With this sum, in MB, every part has its full size. */
 export const FULL_MEMORY_MB = 2_048;
 
 /** The least sums, in MB. A node at rest takes far less, but not beside heavy reads. */
@@ -13,8 +13,8 @@ export const READER_BYTES: number = 48 * MIB;
 
 /** The least and the full size of each part, in MiB. None of them may change the result of a command. */
 const PARTS = {
-  // Loading the program takes it to 32, beyond which it grows only after Node.js 22.
-  youngGeneration: [32, 128],
+  // Node.js 24 would let it grow to 128, which makes no request faster.
+  youngGeneration: [32, 32],
   // The main thread could not send what more than four would read.
   readers: [48, 192],
   blockCache: [8, 32],
@@ -43,8 +43,16 @@ const PARTS = {
 
 export type MemoryPart = keyof typeof PARTS;
 
-/** In bytes. `sum` is 0 if there is none. */
-export type MemorySizes = Readonly<Record<MemoryPart | "sum", number>>;
+/** In bytes. `sum` is 0 if there is none. `extraCache` is added to the block cache of the state. */
+export type MemorySizes = Readonly<Record<MemoryPart | "sum" | "extraCache", number>>;
+
+/** The binding of RocksDB takes a cache of less than 4 GiB. */
+const EXTRA_CACHE_BYTES_MAX: number = 4_000 * MIB;
+
+/** Half of what a sum has beyond the full sizes. The other half is left for the system's file cache. */
+export function extraCacheBytes(sumMb: number): number {
+  return Math.min(EXTRA_CACHE_BYTES_MAX, Math.max(0, sumMb - FULL_MEMORY_MB) * 500_000);
+}
 
 /** Each part gets the same fraction of its full size, in whole MiB, but no less than its least. */
 export function memorySizes(sumMb?: number): MemorySizes {
@@ -53,7 +61,7 @@ export function memorySizes(sumMb?: number): MemorySizes {
     part,
     Math.max(least, Math.floor(full * fraction)) * MIB,
   ]);
-  return Object.fromEntries([["sum", (sumMb ?? 0) * 1_000_000], ...parts]);
+  return Object.fromEntries([["sum", (sumMb ?? 0) * 1_000_000], ["extraCache", 0], ...parts]);
 }
 
 /** The sizes in force. They belong to the process, as its memory does. Don't copy one when a module loads. */

@@ -2,6 +2,7 @@ import { Agent, type ClientRequest, type RequestOptions, request } from "node:ht
 import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { type Address, CaucusError, formatAddress, HostCache, type Logger } from "@caucus/base";
+import { everySecond } from "@caucus/base/internal";
 import { CLUSTER_SERVER_NAME, type NodeSecurity } from "@caucus/security";
 import { AGENT_PROOF_HEADER, agentProofOf } from "@caucus/security/internal";
 import { type ClusterInSight, clusterInSight } from "./cluster-in-sight.ts";
@@ -9,8 +10,6 @@ import { ListedMembers } from "./listed-members.ts";
 import type { MemberLink, MemberSource, Sighting } from "./member-source.ts";
 import { RelayLink } from "./relay-link.ts";
 
-/** How often the pool asks its source. */
-const LOOK_MS = 1_000;
 /** For how long others are preferred to a member that has failed or is busy. */
 const AVOIDED_MS = 10_000;
 /** How many members are tried for one request. */
@@ -78,7 +77,7 @@ export class MemberPool {
   readonly #logger: Logger;
   readonly #links = new Map<string, Link>();
   readonly #hosts = new HostCache();
-  readonly #timer: NodeJS.Timeout;
+  readonly #stopLooking: () => void;
   #sighting: Sighting = {
     sight: clusterInSight([], undefined),
     lost: undefined,
@@ -93,7 +92,7 @@ export class MemberPool {
     this.listed = source instanceof ListedMembers ? source : undefined;
     this.#security = security;
     this.#logger = logger;
-    this.#timer = setInterval(() => this.#look(), LOOK_MS).unref();
+    this.#stopLooking = everySecond(() => this.#look());
     this.#look();
   }
 
@@ -235,7 +234,7 @@ export class MemberPool {
   /** Cuts all connections. */
   close(): void {
     this.#isClosed = true;
-    clearInterval(this.#timer);
+    this.#stopLooking();
     this.#cut(new Set(), new Set());
   }
 

@@ -1,12 +1,11 @@
 import { readdir } from "node:fs/promises";
 import type { Logger } from "@caucus/base";
+import { everySecond } from "@caucus/base/internal";
 import type { EtcdServer } from "@caucus/etcd";
 import type { HttpServer } from "@caucus/http";
 import type { RunningNode } from "@caucus/node";
 import { connectionShares, filesLimit, RAISE_LIMIT } from "./open-files.ts";
 
-/** How often open files are counted, in ms. */
-const LOOK_MS = 1_000;
 /** Of the files that connections may have, agents without gossip leave a quarter to clients. */
 const FLEET_SHARE = 0.75;
 
@@ -28,7 +27,7 @@ export interface OpenFilesWatchOptions {
  */
 export class OpenFilesWatch {
   readonly #options: OpenFilesWatchOptions;
-  readonly #timer: NodeJS.Timeout;
+  readonly stop: () => void;
   /**
    * The number of open files, except connections of HTTP clients, connections whose protocol is not
    * yet known, and gRPC connections of non-members.
@@ -38,8 +37,7 @@ export class OpenFilesWatch {
 
   constructor(options: OpenFilesWatchOptions) {
     this.#options = options;
-    this.#timer = setInterval(() => void this.look(), LOOK_MS);
-    this.#timer.unref();
+    this.stop = everySecond(() => void this.look());
   }
 
   /** Warns when the limit leaves room for only one client. */
@@ -50,10 +48,6 @@ export class OpenFilesWatch {
     return [
       `${what}. It stops if storage can't open another file. The limit is low: ${RAISE_LIMIT}`,
     ];
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
   }
 
   /** Counts open files and adjusts the connection limits. */

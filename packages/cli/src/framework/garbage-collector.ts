@@ -28,8 +28,7 @@ export function tuneCollector(): void {
  */
 export function limitYoungGeneration(nodeOptions: string | undefined, ended: AbortSignal): void {
   const isChosen = /semi.space/.test(`${process.execArgv} ${nodeOptions}`);
-  const isFull = MEMORY.youngGeneration === memorySizes().youngGeneration;
-  if (isChosen || isFull || !process.versions.v8.startsWith("13.")) return;
+  if (isChosen || !process.versions.v8.startsWith("13.")) return;
   let factor = 2;
   const adjust = (): void => {
     const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");

@@ -175,7 +175,7 @@ export class RaftRunner {
 
   /** N16: Raft starts here and nowhere else. */
   #beginRaft(active: ActiveMember): void {
-    const { clock, lifecycle, rpc, storage, shutdown } = this.#node;
+    const { alarm, clock, lifecycle, rpc, storage, shutdown } = this.#node;
     if (lifecycle.life.kind !== "returning") return;
     lifecycle.enter({ kind: "member", active });
     this.#changed();
@@ -184,7 +184,16 @@ export class RaftRunner {
     this.#running = active;
     this.#tickSoon();
     const { driver } = active.raft;
-    rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, clock) : driver);
+    const handler = storage.space ? withinRoom(driver, storage.space, clock) : driver;
+    rpc.setPeerHandler({
+      receive(messages) {
+        handler.receive(messages);
+        alarm.tickIfNear();
+      },
+      refused: (from, why) => handler.refused(from, why),
+      receiveSnapshot: (header) => handler.receiveSnapshot(header),
+      snapshotReceived: (header, install) => handler.snapshotReceived(header, install),
+    });
     if (shutdown.yielding !== undefined) this.#yield(active);
     for (const job of active.jobs) lifecycle.background(job.run());
   }

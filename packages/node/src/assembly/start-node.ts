@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { CaucusError } from "@caucus/base";
+import { noteLag } from "@caucus/base/internal";
 import { describeUnknownLevel, readStateLevel } from "@caucus/kv";
 import { type OpenedStorage, openMemoryStorage, openStorage } from "@caucus/storage";
 import { GrpcNodeRpc } from "../runtime/node-rpc.ts";
@@ -59,7 +60,12 @@ export const SYSTEM_RUNTIME: Runtime = {
   newIdentity: () => randomBytes(16).toString("hex"),
   defer: (turn) => void setImmediate(turn),
   repeat(everyMs, run) {
-    const timer = setInterval(run, everyMs);
+    let dueMs = performance.now() + everyMs;
+    const timer = setInterval(() => {
+      noteLag(dueMs);
+      dueMs = performance.now() + everyMs;
+      run();
+    }, everyMs);
     return () => clearInterval(timer);
   },
   processorUse() {

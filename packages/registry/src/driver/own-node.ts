@@ -173,7 +173,7 @@ export class OwnNode {
       const { warning } = this;
       if (warning !== undefined && warning !== logged) logger.warn(warning);
       logged = warning;
-      if (error === undefined) await pauses.wait(RENEW_EVERY_MS, woken);
+      if (error === undefined) await pauses.rest(RENEW_EVERY_MS, woken);
       else await pauses.backOff(isLasting ? REFUSED_RETRY_MS : RETRY_SHARE * this.#renewEveryMs);
     }
   }

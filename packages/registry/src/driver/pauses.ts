@@ -1,3 +1,4 @@
+import { untilMultipleMs } from "@caucus/base/internal";
 import type { Timers } from "./ports.ts";
 
 /** The waits of a node's loops. All of them end when it stops. */
@@ -27,6 +28,11 @@ export class Pauses {
       this.#open.add(end);
       work?.then(end, end);
     });
+  }
+
+  /** Like `wait`, but until the next multiple of `ms`, when the process wakes for other chores too. */
+  rest(ms: number, work?: Promise<unknown>): Promise<void> {
+    return this.wait(Math.ceil(untilMultipleMs(ms, this.#timers.nowMs())), work);
   }
 
   /** Waits for between half of `ms` and all of it, so that nodes that fail together don't retry together. */

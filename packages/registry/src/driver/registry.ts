@@ -252,7 +252,7 @@ export class Registry {
 
   #untilNextLook(): Promise<void> {
     const mayRest = this.#own.contactLeftMs > REST_MS && this.#keeper?.isLeading !== true;
-    return this.#pauses.wait(mayRest ? REST_MS : LOOK_EVERY_MS);
+    return this.#pauses.rest(mayRest ? REST_MS : LOOK_EVERY_MS);
   }
 
   #tell(change: CatalogChange): void {

@@ -8,6 +8,7 @@
 
 import type { Duplex } from "node:stream";
 import { ConnectionRoom, type RoomCounts } from "@caucus/base";
+import { everySecond } from "@caucus/base/internal";
 import { MEMBERS_MAX } from "@caucus/raft";
 import { identityOf } from "@caucus/security";
 
@@ -19,9 +20,6 @@ const PEERS_MAX = 2 * MEMBERS_MAX;
  * writes, snapshots and single calls.
  */
 const STRANGERS_MAX = 4 * MEMBERS_MAX;
-
-/** How often to check which connections have sent something, in ms. */
-const LOOK_MS = 1_000;
 
 /** A TCP socket, or another stream that lacks these fields. */
 type Connection = Duplex & {
@@ -40,14 +38,12 @@ export class RpcConnections {
   readonly #peers: ConnectionRoom<Connection>;
   readonly #welcomed: WeakSet<Duplex> = new WeakSet();
   readonly #bytesRead: WeakMap<Connection, number> = new WeakMap();
-  readonly #timer: NodeJS.Timeout;
+  readonly #stopListening: () => void = everySecond(() => this.#listen());
 
   constructor() {
     const options = { quietMs: 0, nowMs: () => performance.now() };
     this.#strangers = new ConnectionRoom({ ...options, max: STRANGERS_MAX });
     this.#peers = new ConnectionRoom({ ...options, max: PEERS_MAX });
-    this.#timer = setInterval(() => this.#listen(), LOOK_MS);
-    this.#timer.unref();
   }
 
   counts(): RpcConnectionCounts {
@@ -105,7 +101,7 @@ export class RpcConnections {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#stopListening();
   }
 
   /** The connection on which a call arrived. */

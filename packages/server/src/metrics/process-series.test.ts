@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { noteLag } from "@caucus/base/internal";
 import { processRegistry } from "./process-series.ts";
 
 test("the process counts its CPU time from its start, and has no lag without samples", async () => {
@@ -15,4 +16,13 @@ test("the process counts its CPU time from its start, and has no lag without sam
     assert.equal(lags.length, 8);
     for (const [line, seconds] of lags) assert.ok(Number(seconds) < 3_600, line);
   }
+});
+
+test("a timer that fires late shows as lag in the next scrape only", async () => {
+  const longest = async () =>
+    Number(/^nodejs_eventloop_lag_max_seconds (.*)$/m.exec(await processRegistry().metrics())?.[1]);
+  await longest();
+  noteLag(performance.now() - 3_600_000);
+  assert.ok((await longest()) >= 3_600);
+  assert.ok((await longest()) < 3_600);
 });

@@ -1,14 +1,24 @@
 /** Metrics of the process from Node and the operating system, under the names that dashboards expect. */
-import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
+import { takeLags } from "@caucus/base/internal";
+import { collectDefaultMetrics, Registry } from "prom-client";
 import { Series } from "./series.ts";
 
-const LAG_STATISTICS = ["min", "max", "mean", "stddev", "p50", "p90", "p99"];
+/** Each takes the lags in ascending order. */
+const LAG_STATISTICS: Readonly<Record<string, (lags: readonly number[]) => number | undefined>> = {
+  min: (lags) => lags[0],
+  max: (lags) => lags.at(-1),
+  mean: meanOf,
+  stddev(lags) {
+    const mean = meanOf(lags);
+    return Math.sqrt(meanOf(lags.map((lag) => (lag - mean) ** 2)));
+  },
+  p50: (lags) => lags[Math.ceil(0.5 * lags.length) - 1],
+  p90: (lags) => lags[Math.ceil(0.9 * lags.length) - 1],
+  p99: (lags) => lags[Math.ceil(0.99 * lags.length) - 1],
+};
 
-/** What an empty histogram gives as its minimum, 2^63 - 1 ns, is above this; in seconds. */
-const NO_MINIMUM = 9e9;
-
-/** Each sample of the lag wakes the process. At the default of 10 ms, those would be most wake-ups at rest. */
-const LAG_SAMPLE_MS = 100;
+/** `prom-client` can't do without a timer that samples the lag, so this one practically never fires. */
+const UNUSED_SAMPLE_MS: number = 2 ** 31 - 1;
 
 let shared: Registry | undefined;
 
@@ -19,15 +29,10 @@ let shared: Registry | undefined;
 export function processRegistry(): Registry {
   if (shared !== undefined) return shared;
   const registry = new Registry();
-  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: LAG_SAMPLE_MS });
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: UNUSED_SAMPLE_MS });
   const series = new Series(registry, "process");
   countCpuFromStart(registry, series);
-  for (const name of LAG_STATISTICS)
-    correctLag(
-      registry,
-      `nodejs_eventloop_lag_${name}_seconds`,
-      name === "stddev" ? 0 : LAG_SAMPLE_MS / 1_000,
-    );
+  describeLag(registry);
   series.gauge("uptime_seconds", "Time since the process started.", () => process.uptime());
   shared = registry;
   return registry;
@@ -48,16 +53,20 @@ function countCpuFromStart(registry: Registry, series: Series): void {
   }
 }
 
-/**
- * Node.js measures the time between two samples, which includes their interval. Each scrape tells of the
- * time since the last one. The first has no samples, nor has a quick second.
- */
-function correctLag(registry: Registry, name: string, intervalSeconds: number): void {
-  const metric = registry.getSingleMetric(name);
-  if (!(metric instanceof Gauge)) return;
-  const set = metric.set.bind(metric);
-  Object.assign(metric, {
-    set: (labels: object, seconds: number) =>
-      set(labels, seconds < NO_MINIMUM ? Math.max(0, seconds - intervalSeconds) : 0),
-  });
+/** Each scrape tells of the time since the last one. The first has no samples, nor has a quick second. */
+function describeLag(registry: Registry): void {
+  const series = new Series(registry, "nodejs_eventloop_lag");
+  let lags: readonly number[] = [];
+  for (const [name, statistic] of Object.entries(LAG_STATISTICS)) {
+    registry.removeSingleMetric(`nodejs_eventloop_lag_${name}_seconds`);
+    series.gauge(`${name}_seconds`, `How late timers have fired: the ${name}.`, () => {
+      // A scrape collects the series in this order.
+      if (name === "min") lags = takeLags();
+      return (statistic(lags) || 0) / 1_000;
+    });
+  }
+}
+
+function meanOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
 }

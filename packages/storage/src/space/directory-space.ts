@@ -146,8 +146,11 @@ export class DirectorySpace implements DiskSpace {
 
   async #measure(): Promise<{ free: DiskRoom; held: DiskRoom; takenByOthers: number }> {
     const target = this.#target;
-    const { free: shown, sizeBytes } = await measureFileSystem(this.#parts.directory.root);
-    const held = await this.#reserve.held();
+    // Calls that run together wake the process only once.
+    const [{ free: shown, sizeBytes }, held] = await Promise.all([
+      measureFileSystem(this.#parts.directory.root),
+      this.#reserve.held(),
+    ]);
     // A large database has many files, so they are only counted when it matters.
     const isTight = shown.bytes < 2 * target.bytes || shown.inodes < 2 * target.inodes;
     const own = isTight || this.#quota !== UNLIMITED ? await this.#own(held) : undefined;

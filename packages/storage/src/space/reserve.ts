@@ -29,8 +29,11 @@ export class Reserve {
 
   /** S30: counts allocated blocks, because a file with holes reserves nothing. */
   async held(): Promise<DiskRoom> {
-    const { blocks = 0, size = 0 } = (await stat(this.#file).catch(ifMissing)) ?? {};
-    const names = await readdir(this.#inodes).catch(ifMissing);
+    const [file, names] = await Promise.all([
+      stat(this.#file).catch(ifMissing),
+      readdir(this.#inodes).catch(ifMissing),
+    ]);
+    const { blocks = 0, size = 0 } = file ?? {};
     return { bytes: Math.min(size, blocks * BLOCK_BYTES), inodes: names?.length ?? 0 };
   }
 
