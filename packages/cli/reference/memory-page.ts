@@ -18,7 +18,10 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
     "[reader threads](../design/readers.md)",
     `one for each ${READER_BYTES / MIB} MiB, and at most one for each core`,
   ],
-  blockCache: ["RocksDB's block caches", "one for the state, and one for the log"],
+  blockCache: [
+    "RocksDB's block caches",
+    "one for the state, and one for the log. A larger `--memory-mb` [enlarges the first](hosting.md#memory)",
+  ],
   memtables: [
     "RocksDB's memtables of the state",
     "the log has 16 more. Less on a small disk; up to half more while a slow one is behind",

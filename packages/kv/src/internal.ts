@@ -113,7 +113,7 @@ export {
   onlyReads,
   type RestrictedTxn,
 } from "./model/consul/commands.ts";
-export { eventsKey, isLargeValueKey } from "./model/key-layout.ts";
+export { eventsKey, isDataKey, isLargeValueKey } from "./model/key-layout.ts";
 export { commonPart, covers, isInside, partsWithin, rangeReaching } from "./model/key-range.ts";
 export type { ConsulFields } from "./model/record.ts";
 export { MEMBER_OWNER, spellingOf } from "./model/registry/records.ts";

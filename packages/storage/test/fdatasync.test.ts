@@ -24,7 +24,7 @@ const skip: string | false = whyNoTrace() ?? false;
 const FLUSHES = {
   rocksdb: {
     calls: [/f(data)?sync\(\d+<[^>]*\/db\/\d+\.log>/],
-    patch: ["rocksdb/rocks-engine.js", "{ sync }", "{ sync: false }"],
+    patch: ["rocksdb/rocks-batch-writer.js", "{ sync }", "{ sync: false }"],
   },
   lmdb: {
     // First the pages, then the meta page that refers to them.

@@ -1,4 +1,6 @@
+import { MEMORY } from "@caucus/base/internal";
 import { dataDirectory } from "../src/data-directory.ts";
+import { attachWriter } from "../src/database/attach-writer.ts";
 import { chooseEngine } from "../src/database/engines.ts";
 
 /** Reads and writes the log column directly, bypassing the storage. */
@@ -11,7 +13,10 @@ export interface RawLog {
 export async function changeRawLog(root: string, change: (log: RawLog) => void): Promise<void> {
   const engine = await chooseEngine(root, "auto");
   const database = await engine.open(dataDirectory(root));
-  const writer = engine.attach(database.handle);
+  const writer = await attachWriter(engine.name, database.handle, {
+    bufferBytes: MEMORY.memtables,
+    freeBytes: () => Infinity,
+  });
   change({
     get: (key) => database.get("log", key),
     put: (key, value) => writer.commit((add) => add("log", key, value), true),

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
 import type { OpenedStorage } from "@caucus/storage";
 import { settled, stateStoreAccess } from "./harness.ts";
-import { COUNTER } from "./reader-tasks.ts";
+import { COUNTER, DATA } from "./reader-tasks.ts";
 import { flush, records, withStorage } from "./with-storage.ts";
 
 async function open({ readers }: OpenedStorage, name: string) {
@@ -67,6 +67,34 @@ for (const engine of ["rocksdb", "lmdb"] as const) {
       assert.equal(await storage.readers?.start(), false);
     }));
 }
+
+test("S40: long scans give keys of any bytes unchanged, and of one point in time", () =>
+  withStorage("rocksdb", async (storage) => {
+    const stored: string[] = [];
+    const put = (...names: (string | number[])[]) => {
+      const keys = names.map((name) => Uint8Array.of(...DATA.from, ...Buffer.from(name as string)));
+      stored.push(...keys.map((key) => Buffer.from(key).toString("hex")));
+      storage.stateStore.write(keys.map((key) => ({ key, value: key })));
+    };
+    const job = await open(storage, "KEYS");
+    const read = async () => Object((await job.step()).reply).value;
+    put(...Array.from({ length: 100 }, (_, at) => `k${at}`));
+    // Of these, only the first are UTF-8 that survives as text.
+    for (const names of [["k3ü", "k3😀", "k4\0", "\ufeff"], ["k7\ufffd"], [[0x6b, 0x35, 0xff]]]) {
+      for (let step = 0; step < 20; step++) {
+        const reading = read();
+        put(`a${stored.length}`);
+        const [before, after] = await reading;
+        assert.deepEqual(after, before);
+      }
+      put(...names);
+      await flush(storage);
+      assert.deepEqual(
+        (await read())[0],
+        stored.toSorted((a, b) => (a < b ? -1 : 1)),
+      );
+    }
+  }));
 
 test("S41: a reader ends when it has been idle, but not while a job is open", (t) =>
   withStorage("rocksdb", async (storage) => {

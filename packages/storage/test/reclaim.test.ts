@@ -4,12 +4,14 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { MEMORY } from "@caucus/base/internal";
 import { eventually } from "@caucus/base/testing";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { type DataDirectory, dataDirectory } from "../src/data-directory.ts";
 import { loadEngine } from "../src/database/engines.ts";
 import { diskRefusal, openStorage } from "../src/index.ts";
 import { MemtableFiller } from "../src/rocksdb/memtable-filler.ts";
+import { attachRocks } from "../src/rocksdb/rocks-batch-writer.ts";
 import { DirectorySpace } from "../src/space/directory-space.ts";
 import { batch, settled } from "./harness.ts";
 import { records, withStorage } from "./with-storage.ts";
@@ -34,7 +36,10 @@ test("S32: RocksDB frees a few large values among many small ones, and nothing e
     await database.close();
     rmSync(directory.root, { recursive: true });
   });
-  const writer = engine.attach(database.handle);
+  const writer = attachRocks(database.handle, {
+    bufferBytes: MEMORY.memtables,
+    freeBytes: () => Infinity,
+  });
   const reclaim = (): void => {
     writer.reclaim?.(BUFFER_BYTES);
     while (writer.isClearing) writer.commit(() => {}, false);
@@ -118,7 +123,7 @@ test("S32: the write-ahead log stays short while only the state is written", asy
     await database.close();
     rmSync(directory.root, { recursive: true });
   });
-  const writer = engine.attach(database.handle, { bufferBytes, freeBytes: () => Infinity });
+  const writer = attachRocks(database.handle, { bufferBytes, freeBytes: () => Infinity });
   writer.commit((add) => add("log", keyOf("entry", 1), Uint8Array.of(1)), false);
   let hasCompacted = false;
   for (let number = 0; number < 80; number++) {

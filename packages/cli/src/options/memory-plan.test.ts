@@ -69,3 +69,10 @@ test("an option overrides its part, even with its default value", () => {
     .map(({ requests, uncommitted }) => `${requests / MIB} ${uncommitted / MIB}`);
   assert.deepEqual(parts, ["20 32", "40 32", "20 64"]);
 });
+
+test("only a given sum beyond the full sizes enlarges the cache, and never beyond the binding's limit", (t) => {
+  t.mock.method(process, "constrainedMemory", () => 2_400 * MIB);
+  const extraOf = (memoryMb?: number) => planMemory({ ...MEMBER, memoryMb }, {}).sizes.extraCache;
+  assert.deepEqual([undefined, FULL_MEMORY_MB, 3_048].map(extraOf), [0, 0, 500_000_000]);
+  assert.ok(memorySizes().blockCache + extraOf(1_000_000) < 2 ** 32);
+});

@@ -3,6 +3,7 @@ import { totalmem } from "node:os";
 import v8 from "node:v8";
 import { CaucusError, decodeText } from "@caucus/base";
 import {
+  extraCacheBytes,
   FULL_MEMORY_MB,
   MEMORY_MB_MIN,
   type MemorySizes,
@@ -40,7 +41,8 @@ export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
   const isHeapShort = hard !== reported && 2 * heapMb < wantedMb;
   const usableMb = isHeapShort ? 2 * heapMb : limitMb;
   const sumMb = memoryMb ?? (usableMb && Math.max(usableMb, leastMb));
-  const sizes = { ...memorySizes(sumMb) };
+  // The limit of a cgroup says what the process may take, not that it should.
+  const sizes = { ...memorySizes(sumMb), extraCache: extraCacheBytes(memoryMb ?? 0) };
   const isGiven = (field: keyof MemoryFlags): boolean =>
     (sources[field]?.kind ?? "default") !== "default";
   if (isGiven("bodyLimitBytes")) sizes.requests = 4 * flags.bodyLimitBytes;

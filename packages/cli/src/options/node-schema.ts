@@ -290,7 +290,7 @@ const PROCESS_SCHEMA: OptionSchema<ProcessFlags> = {
     max: 10_000_000,
     unit: "MB",
     defaultText: "the limit of the container, if there is one",
-    doc: `The memory for which the node sizes its budgets, caches and threads: at least ${MEMORY_MB_MIN.member} for a member, and ${MEMORY_MB_MIN.agent} for an agent. All have their full size from ${FULL_MEMORY_MB} on, and without a limit.`,
+    doc: `The memory for which the node sizes its budgets, caches and threads: at least ${MEMORY_MB_MIN.member} for a member, and ${MEMORY_MB_MIN.agent} for an agent. All have their full size from ${FULL_MEMORY_MB} on, and without a limit. Half of what you give beyond that enlarges RocksDB's cache.`,
   },
   logFile: {
     type: "path",

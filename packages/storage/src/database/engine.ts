@@ -18,16 +18,22 @@ export interface Engine {
    * buffers writes, it needs about `bufferBytes` of room on the disk to write them out.
    */
   open(directory: DataDirectory, bufferBytes?: number): Promise<Database>;
-  /** Gives the writer thread access to a database that the main thread has opened. */
-  attach(handle: DatabaseHandle, disk?: WriterDisk): BatchWriter;
-  /** The same for a reader thread. */
+  /** Gives a reader thread access to a database that the main thread has opened. */
   attachReader(handle: DatabaseHandle, directory: DataDirectory): DatabaseReads;
 }
 
 /** An open database, as a reader thread sees it. */
 export type DatabaseReads = Pick<
   Database,
-  "detach" | "get" | "getMany" | "iterate" | "keepsSnapshots" | "readValues" | "refresh" | "tally"
+  | "detach"
+  | "get"
+  | "getMany"
+  | "iterate"
+  | "textScans"
+  | "keepsSnapshots"
+  | "readValues"
+  | "refresh"
+  | "tally"
 >;
 
 export interface WriterDisk {
@@ -64,6 +70,13 @@ export interface Database {
     pageBytes: number,
     fillsCache?: boolean,
   ): RowIterator;
+  /**
+   * Only for engines that read keys faster as text. Call it before `iterate`. The function opens a scan of
+   * the same point in time as that iterator, or returns undefined if something has been written since.
+   */
+  textScans?(
+    column: ColumnName,
+  ): (from: Uint8Array, to: Uint8Array, pageBytes: number) => TextScan | undefined;
   /** Counts up to `limit` records of [from, to). Undefined if that is no faster than reading them. */
   tally?(column: ColumnName, from: Uint8Array, to: Uint8Array, limit: number): Tally | undefined;
   /**
@@ -108,6 +121,12 @@ export interface RowIterator {
   next(count: number): readonly Row[];
   /** Continues at the first key at or after `key`, which must be in the range. */
   seek(key: Uint8Array): void;
+  close(): void;
+}
+
+export interface TextScan {
+  /** Like that of a `RowIterator`, but undefined if a key is not UTF-8. Those rows are then lost. */
+  next(count: number): readonly Row[] | undefined;
   close(): void;
 }
 

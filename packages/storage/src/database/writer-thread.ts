@@ -11,7 +11,7 @@ import { assert } from "@caucus/base";
 import { FenceFile } from "../fence/fence-file.ts";
 import { failureText } from "../storage-failure.ts";
 import type { FenceStep } from "../storage-write.ts";
-import { loadEngine } from "./engines.ts";
+import { attachWriter } from "./attach-writer.ts";
 import { decodeOperations, spentBuffers } from "./write-encoder.ts";
 import { WriterMailbox } from "./writer-mailbox.ts";
 import {
@@ -28,7 +28,7 @@ const MAILBOX_WAIT_MS = 100;
 const port = parentPort;
 assert(port !== null, "this module must run in a worker thread");
 const start = workerData as WriterStart;
-const database = (await loadEngine(start.engine)).attach(start.handle, {
+const database = await attachWriter(start.engine, start.handle, {
   bufferBytes: start.bufferBytes,
   freeBytes,
 });

@@ -16,7 +16,6 @@ import {
   type Opener,
   PAGE_BYTES,
 } from "./environment.ts";
-import { LmdbBatchWriter } from "./lmdb-batch-writer.ts";
 import { LmdbDatabase } from "./lmdb-database.ts";
 import { probeRoom } from "./probe-room.ts";
 
@@ -26,7 +25,6 @@ export function loadLmdb(): Engine {
   return {
     name: "lmdb",
     open: (directory) => openChecked(open, directory),
-    attach: (handle) => new LmdbBatchWriter(open(String(handle)), String(handle)),
     attachReader: (handle, directory) => new LmdbDatabase(open(String(handle)), directory),
   };
 }

@@ -1,5 +1,6 @@
 /** S40: the state as a reader thread sees it. Each step of a job reads one snapshot of the engine. */
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
+import { MEMORY } from "@caucus/base/internal";
 import type { StateRange, StateReader, StateRecord, StateStore } from "@caucus/kv";
 import { isLargeValueKey, type Tally } from "@caucus/kv/internal";
 import { DatabaseSnapshot } from "../database/database-snapshot.ts";
@@ -75,8 +76,8 @@ export class StepState {
   /** A large value never changes, so it needs no snapshot unless a compaction has just removed it. */
   #getMany(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
     if (keys.every(isLargeValueKey)) {
-      // Their blocks would push the records, which every request needs, out of the cache.
-      return this.#getLatest(keys, false).map(
+      // Their blocks would push the records, which every request needs, out of a small cache.
+      return this.#getLatest(keys, MEMORY.extraCache > 0).map(
         (value, at) => value ?? this.#cursor().get(keys[at] as Uint8Array),
       );
     }

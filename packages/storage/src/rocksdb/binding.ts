@@ -52,6 +52,8 @@ export interface RocksBinding {
     done: (error: Error | null, columns?: Readonly<Record<string, Column>>) => void,
   ): Readonly<Record<string, Column>> | undefined;
   db_get_property(database: DatabaseContext, name: string): string;
+  /** Rises with every write. */
+  db_get_latest_sequence(database: DatabaseContext): number;
   db_get_handle(database: DatabaseContext): bigint;
   db_close(database: DatabaseContext, done: (error: Error | null) => void): void;
   db_get_many_sync(

@@ -1,6 +1,11 @@
 import type { AddOperation, WriterDisk } from "../database/engine.ts";
 import { STATE_TO } from "../database/key-layout.ts";
-import { LOG_BUFFER_BYTES_MAX } from "./rocks-database.ts";
+
+/**
+ * The log's column fills at a third of the state's pace. With memtables as large as the state's, it
+ * would keep three times as much of the write-ahead log.
+ */
+export const LOG_BUFFER_BYTES_MAX: number = 16 * 1024 * 1024;
 
 /** Lies behind all records of both columns. */
 const FILLER_KEY = STATE_TO;

@@ -2,7 +2,13 @@ import { assert } from "@caucus/base";
 import { MEMORY } from "@caucus/base/internal";
 import type { Tally } from "@caucus/kv/internal";
 import { DatabaseStateStore } from "../database/database-state-store.ts";
-import type { ColumnName, Database, DatabaseHandle, Row, RowIterator } from "../database/engine.ts";
+import type {
+  ColumnName,
+  Database,
+  DatabaseHandle,
+  RowIterator,
+  TextScan,
+} from "../database/engine.ts";
 import { LOG_COLUMN, STATE_COLUMN } from "../database/key-layout.ts";
 import type { Generations } from "../generation-install.ts";
 import type { Journal } from "../storage-write.ts";
@@ -14,15 +20,11 @@ import {
   type IteratorOptions,
   type RocksBinding,
 } from "./binding.ts";
+import { LOG_BUFFER_BYTES_MAX } from "./memtable-filler.ts";
+import { NOT_UTF8, plain, RocksIterator, textScanOf } from "./rocks-iterators.ts";
 
 /** The index of each file stays in memory, with an entry for each block. The default is 4 KiB. */
 const BLOCK_BYTES: number = 16 * 1024;
-
-/**
- * The log's column fills at a third of the state's pace. With memtables as large as the state's, it
- * would keep three times as much of the write-ahead log.
- */
-export const LOG_BUFFER_BYTES_MAX: number = 16 * 1024 * 1024;
 
 /**
  * Small memtables also keep the write-ahead log small, because RocksDB deletes that log once both
@@ -50,7 +52,12 @@ function openOptions(bufferBytes: number): object {
         memtableMemoryBudget: Math.min(bufferBytes, LOG_BUFFER_BYTES_MAX),
       },
       // With a filter for the memtables, the put of a new key does not search them for an old record.
-      [STATE_COLUMN]: { ...column, optimize: "point-lookup", filterPolicy: "bloomfilter:10" },
+      [STATE_COLUMN]: {
+        ...column,
+        cacheSize: MEMORY.blockCache + MEMORY.extraCache,
+        optimize: "point-lookup",
+        filterPolicy: "bloomfilter:10",
+      },
     },
   };
 }
@@ -144,8 +151,23 @@ export class RocksDatabase implements Database {
     pageBytes: number,
     fillsCache = false,
   ): RowIterator {
-    const context = this.#iterator(column, from, to, pageBytes, true, fillsCache);
+    const context = this.#iterator(column, from, to, pageBytes, "buffer", fillsCache);
     return new RocksIterator(this.#binding, context, () => this.#isClosed);
+  }
+
+  textScans(
+    column: ColumnName,
+  ): (from: Uint8Array, to: Uint8Array, pageBytes: number) => TextScan | undefined {
+    this.#assertOpen();
+    const [binding, database] = [this.#binding, this.#context];
+    const sequence = binding.db_get_latest_sequence(database);
+    return (from, to, pageBytes) => {
+      const context = this.#iterator(column, from, to, pageBytes, "utf8", true);
+      const scan = textScanOf(binding, context);
+      if (binding.db_get_latest_sequence(database) === sequence) return scan;
+      scan.close();
+      return undefined;
+    };
   }
 
   /** The binding can't skip rows, but it makes a key into text at a fraction of a buffer's cost. */
@@ -163,8 +185,7 @@ export class RocksDatabase implements Database {
     try {
       const { rows } = this.#binding.iterator_nextv_sync<string>(context, limit);
       const last = rows.at(-2);
-      // This character stands for any bytes that are not UTF-8.
-      if (last?.includes("\ufffd")) return undefined;
+      if (last?.includes(NOT_UTF8)) return undefined;
       return { count: rows.length / 2, last: last === undefined ? last : Buffer.from(last) };
     } finally {
       this.#binding.iterator_close(context);
@@ -178,7 +199,7 @@ export class RocksDatabase implements Database {
     pageBytes: number,
     page: (values: readonly Uint8Array[]) => boolean,
   ): void {
-    const context = this.#iterator(column, from, to, pageBytes, false, false);
+    const context = this.#iterator(column, from, to, pageBytes, undefined, false);
     try {
       for (let more = true; more; ) {
         const { rows, finished } = this.#binding.iterator_nextv_sync(context, VALUES_PER_PAGE);
@@ -231,19 +252,19 @@ export class RocksDatabase implements Database {
     from: Uint8Array,
     to: Uint8Array,
     highWaterMarkBytes: number,
-    keys: boolean,
+    keyEncoding: IteratorOptions["keyEncoding"] | undefined,
     fillCache: boolean,
   ): IteratorContext {
     this.#assertOpen();
-    const encodings = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
     const options: IteratorOptions = {
       column: this.#columns[column],
       gte: from,
       lt: to,
       highWaterMarkBytes,
-      keys,
+      keys: keyEncoding !== undefined,
       fillCache,
-      ...encodings,
+      keyEncoding: keyEncoding ?? "buffer",
+      valueEncoding: "buffer",
     };
     return this.#binding.iterator_init(this.#context, options);
   }
@@ -251,52 +272,4 @@ export class RocksDatabase implements Database {
   #assertOpen(): void {
     assert(!this.#isClosed, "the database is closed");
   }
-}
-
-/** The records of one range in key order, as they were when the iterator was created. */
-class RocksIterator implements RowIterator {
-  readonly #binding: RocksBinding;
-  readonly #iterator: IteratorContext;
-  readonly #databaseClosed: () => boolean;
-  #isFinished: boolean = false;
-  #isClosed: boolean = false;
-
-  constructor(binding: RocksBinding, iterator: IteratorContext, databaseClosed: () => boolean) {
-    this.#binding = binding;
-    this.#iterator = iterator;
-    this.#databaseClosed = databaseClosed;
-  }
-
-  next(count: number): readonly Row[] {
-    this.#assertOpen();
-    if (this.#isFinished) return [];
-    const { rows, finished } = this.#binding.iterator_nextv_sync(this.#iterator, count);
-    this.#isFinished = finished;
-    const records: Row[] = [];
-    for (let i = 0; i + 1 < rows.length; i += 2) {
-      records.push({ key: plain(rows[i] as Uint8Array), value: plain(rows[i + 1] as Uint8Array) });
-    }
-    return records;
-  }
-
-  seek(key: Uint8Array): void {
-    this.#assertOpen();
-    this.#isFinished = false;
-    this.#binding.iterator_seek(this.#iterator, key);
-  }
-
-  close(): void {
-    // Closing the database has already closed its iterators.
-    if (!this.#isClosed && !this.#databaseClosed()) this.#binding.iterator_close(this.#iterator);
-    this.#isClosed = true;
-  }
-
-  #assertOpen(): void {
-    assert(!this.#isClosed && !this.#databaseClosed(), "the iterator is closed");
-  }
-}
-
-/** Returns the same bytes without the Buffer prototype. */
-function plain(buffer: Uint8Array): Uint8Array {
-  return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
 }
