@@ -12,6 +12,7 @@ import {
   magicOf,
 } from "./backup-format.ts";
 import { compress } from "./compression.ts";
+import { ThreadedHash } from "./threaded-hash.ts";
 import type { Witnesses } from "./witnesses.ts";
 
 /** So many pages are compressed, hashed and compared while the next is read. Most have 256 KiB, none above 2 MiB. */
@@ -36,17 +37,19 @@ export async function* writeBackup(
   const magic = magicOf(formatAt(manifest.stateLevel));
   yield hashed(Buffer.concat([magic, encodeFrame("manifest", JSON.stringify(manifest))]));
   try {
+    // The reader thread bounds a backup, so another thread digests the keys.
+    using ofKeys = new ThreadedHash();
     const ahead: Promise<Uint8Array>[] = [];
     let confirmed = Promise.resolve();
-    let [keys, digest] = [0, ""];
+    let keys = 0;
     for await (const page of pages) {
       if (page === undefined) continue;
-      const { chunk, digested, lastKey } = page;
+      const { chunk, digested, isLast, lastKey } = page;
       keys += page.keys;
-      digest = page.digest ?? "";
-      if (lastKey !== undefined || digest !== "")
+      if (lastKey !== undefined || isLast)
         confirmed = confirmed.then(() => witnesses.confirm(lastKey && keyAfter(lastKey), digested));
-      const frame = Promise.all([compress(chunk, manifest.stateLevel), confirmed]).then(([bytes]) =>
+      const added = confirmed.then(() => ofKeys.update(digested));
+      const frame = Promise.all([compress(chunk, manifest.stateLevel), added]).then(([bytes]) =>
         encodeFrame("records", bytes),
       );
       // A failure is thrown when its frame is due.
@@ -56,7 +59,7 @@ export async function* writeBackup(
     for (const frame of ahead) yield hashed(await frame);
     const trailer: BackupTrailer = {
       keys,
-      digest,
+      digest: await ofKeys.digest(),
       ...witnesses.verdict(),
       sha256: ofFile.digest("hex"),
     };
@@ -78,7 +81,7 @@ export async function* readPages(pinned: PinnedSnapshot<BackupSource>): AsyncGen
     // A reader thread works on the next page while this one is hashed and sent.
     for (let next: Promise<Page> | undefined = read(); next !== undefined; ) {
       const page: Page = await next.finally(() => pinned.read(() => undefined));
-      next = page?.digest === undefined ? read() : undefined;
+      next = page?.isLast !== true ? read() : undefined;
       yield page;
     }
   } finally {

@@ -1,5 +1,4 @@
 /** Reads one snapshot of the whole state, and encodes its pages for a backup. */
-import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { CaucusError } from "@caucus/base";
 import {
@@ -28,8 +27,8 @@ export interface EncodedPage {
   readonly digested: Uint8Array;
   readonly keys: number;
   readonly lastKey: Uint8Array | undefined;
-  /** Only the last page has the digest of all keys. It has no records. */
-  readonly digest?: string;
+  /** The last page has no records. */
+  readonly isLast: boolean;
 }
 
 /** Undefined stands for a page without records. */
@@ -38,19 +37,15 @@ export function* encodePages(
   stateLevel: number,
 ): Generator<EncodedPage | undefined, undefined> {
   const chunks = new SnapshotChunkWriter(stateLevel, crc32);
-  const ofKeys = createHash("sha256");
-  const encoded = ({ entries, records }: BackupPage): EncodedPage => {
-    const digested = digestedBytes(entries);
-    ofKeys.update(digested);
-    return {
-      chunk: chunks.chunk(records),
-      digested,
-      keys: entries.length,
-      lastKey: entries.at(-1)?.key,
-    };
-  };
+  const encoded = ({ entries, records }: BackupPage): EncodedPage => ({
+    chunk: chunks.chunk(records),
+    digested: digestedBytes(entries),
+    keys: entries.length,
+    lastKey: entries.at(-1)?.key,
+    isLast: records.length === 0,
+  });
   for (const page of pages) yield page.records.length === 0 ? undefined : encoded(page);
-  yield { ...encoded({ entries: [], records: [] }), digest: ofKeys.digest("hex") };
+  yield encoded({ entries: [], records: [] });
   return undefined;
 }
 
