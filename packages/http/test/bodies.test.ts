@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, Socket } from "node:net";
 import { test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
@@ -85,6 +85,30 @@ test("H31: unfinished bodies of one client leave room for others and for small o
     assert.equal((await write(address, LIMIT)).status, 200);
     const { body } = await server.inject({ url: "/metrics/prometheus" });
     assert.match(body, /^caucus_http_bodies_refused_total 1$/m);
+  });
+});
+
+test("H31: a body that waits for memory stays in the system's buffers", async (t) => {
+  const accepted = t.mock.method(Socket.prototype, "setTimeout");
+  await withServer(async (address, server) => {
+    const held = [await hold(address, LIMIT), await hold(address, LIMIT)];
+    await eventually("both are counted", async () => (await heldBytes(server)) === 2 * LIMIT);
+    const { socket } = await hold(address, LIMIT);
+    await eventually("the third waits", async () =>
+      /memory_waiting 1$/m.test((await server.inject("/metrics/prometheus")).body),
+    );
+    const answered = once(socket, "data");
+    const value = "v".repeat(LIMIT - '{"key":"a","value":""}'.length);
+    await new Promise((sent) => socket.write(JSON.stringify({ key: "a", value }), sent));
+    // The server has polled its sockets by the time that it answers this.
+    assert.equal((await write(address, 100)).status, 200);
+    const sockets = accepted.mock.calls.map((call) => call.this as Socket);
+    const { bytesRead } =
+      sockets.find((one) => one.remotePort === socket.localPort) ?? assert.fail();
+    assert.equal(bytesRead, headOf(`Content-Length: ${LIMIT}`).length);
+    for (const each of held) each.socket.destroy();
+    assert.match(String(await answered), /^HTTP.1.1 200/);
+    socket.destroy();
   });
 });
 

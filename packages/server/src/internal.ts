@@ -1,5 +1,6 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
+export { withoutReading } from "./admission/bulk-reading.ts";
 export { CallSlots, ClientCounts } from "./admission/call-slots.ts";
 export { drainHttp1, drainOf } from "./admission/certificate-drain.ts";
 export {

@@ -1,5 +1,5 @@
 /** One call through the JSON gateway: a POST whose body and answer are messages as JSON. */
-import { STATUS_CODES } from "node:http";
+import { IncomingMessage, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { create, type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
@@ -62,7 +62,11 @@ export class GatewayExchange implements Exchange {
     const bytesMax = 2 * (limits.requestBytesMax + REQUEST_SLACK_BYTES);
     const announced = Number(headers["content-length"] ?? 0);
     const messages = new GatewayMessages(request, bytesMax, announced, () => this.#reader.wake());
-    this.#reader = new RequestReader(messages, limits);
+    this.#reader = new RequestReader(
+      messages,
+      limits,
+      request instanceof IncomingMessage ? socket : undefined,
+    );
     response.on("close", () => {
       this.#isOpen = false;
       this.#reader.close();

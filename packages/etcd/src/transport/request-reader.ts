@@ -1,5 +1,6 @@
+import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
-import type { RequestContext, Reservation } from "@caucus/server/internal";
+import { type RequestContext, type Reservation, withoutReading } from "@caucus/server/internal";
 import { SMALL_BYTES } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import type { ServiceParts } from "../services/service-parts.ts";
@@ -62,14 +63,16 @@ export class RequestReader {
   readonly #source: MessageSource;
   #reserved: Reservation | undefined;
   readonly #limits: RequestLimits;
+  readonly #ownSocket: Socket | undefined;
   #isClosed = false;
   #isExpecting = false;
   #isLate = false;
   #timer: NodeJS.Timeout | undefined;
   #wake: (() => void) | undefined;
 
-  /** The source must call `wake` whenever something has come. */
-  constructor(source: MessageSource, limits: RequestLimits) {
+  /** The source must call `wake` whenever something has come. `ownSocket` carries no other call. */
+  constructor(source: MessageSource, limits: RequestLimits, ownSocket?: Socket) {
+    this.#ownSocket = ownSocket;
     this.#source = source;
     this.#limits = limits;
   }
@@ -165,7 +168,8 @@ export class RequestReader {
     this.#stopTimer();
     limits.waiting++;
     try {
-      await this.#room.hold(bytes);
+      const held = this.#room.hold(bytes);
+      await (held && this.#ownSocket ? withoutReading(this.#ownSocket, held) : held);
     } finally {
       limits.waiting--;
     }

@@ -69,3 +69,20 @@ export function gateOf(
     return !isWaiting;
   };
 }
+
+interface Handle {
+  readonly reading?: boolean;
+  readStart(): void;
+  readStop(): void;
+}
+
+/**
+ * H31: leaves a body in the system's buffers while it waits for memory. Pausing the socket would not do:
+ * Node.js would still fill the buffers of the socket and of the request, which no budget counts.
+ */
+export function withoutReading(socket: Socket, waiting: Promise<void>): Promise<void> {
+  const handle = (): Handle | undefined => Reflect.get(socket, "_handle") ?? undefined;
+  handle()?.readStop();
+  // If Node.js has stopped reading meanwhile, it also decides when to go on.
+  return waiting.finally(() => handle()?.reading === true && handle()?.readStart());
+}

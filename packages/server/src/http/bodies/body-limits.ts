@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import { errorCodes, type FastifyInstance, type FastifyRequest } from "fastify";
+import { withoutReading } from "../../admission/bulk-reading.ts";
 
 /** Bodies up to this size are not counted: the number of connections already bounds their total. */
 export const SMALL_BODY_BYTES: number = 32 * 1024;
@@ -11,7 +12,11 @@ export const SMALL_BODY_BYTES: number = 32 * 1024;
 /** Like `Reservation.hold`. The wait leaves the body a third of its request's time to arrive. */
 export function holdBody(request: FastifyRequest, bytes: number): Promise<void> | undefined {
   const { context, server } = request;
-  return context.body.hold(bytes, context.memoryWaitMs((2 * server.server.requestTimeout) / 3));
+  const held = context.body.hold(
+    bytes,
+    context.memoryWaitMs((2 * server.server.requestTimeout) / 3),
+  );
+  return held && withoutReading(request.raw.socket, held);
 }
 
 /**
