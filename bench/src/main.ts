@@ -12,6 +12,7 @@ import { benchDashboard } from "./dashboard-bench.ts";
 import { benchDeletes } from "./deletes-bench.ts";
 import { benchElections } from "./elections-bench.ts";
 import { benchEngines } from "./engines-bench.ts";
+import { benchFootprint } from "./everyday/footprint-bench.ts";
 import { benchHeavy } from "./everyday/heavy-bench.ts";
 import { benchKubernetes } from "./everyday/kubernetes-bench.ts";
 import { benchLimping } from "./everyday/limping-bench.ts";
@@ -68,6 +69,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   "grpc-layers": benchGrpcLayers,
   fleet: benchFleet,
   floor: benchFloor,
+  footprint: benchFootprint,
   heavy: benchHeavy,
   kubernetes: benchKubernetes,
   large: benchLarge,

@@ -18,7 +18,7 @@ export class ApiServer implements AsyncDisposable {
   readonly #beganMs: number;
 
   /** Its certificate is made in `folder` by the first start, and is used again by later ones. */
-  constructor(program: string, folder: string, port: number, etcdPort: number) {
+  constructor(program: string, folder: string, port: number, etcdPorts: readonly number[]) {
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     const [key, tokens] = [join(folder, "key"), join(folder, "tokens")];
     writeFileSync(key, privateKey.export({ type: "sec1", format: "pem" }));
@@ -26,7 +26,10 @@ export class ApiServer implements AsyncDisposable {
     this.#port = port;
     this.#beganMs = performance.now();
     this.#process = startProgram(program, [
-      ...[`--etcd-servers=http://127.0.0.1:${etcdPort}`, `--secure-port=${port}`],
+      ...[
+        `--etcd-servers=${etcdPorts.map((each) => `http://127.0.0.1:${each}`).join()}`,
+        `--secure-port=${port}`,
+      ],
       ...["--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", `--cert-dir=${folder}`],
       ...["--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.0.0.0/24"],
       ...["--authorization-mode=RBAC", `--token-auth-file=${tokens}`],
@@ -38,7 +41,7 @@ export class ApiServer implements AsyncDisposable {
   /** Repeats a request until it succeeds. Gives the answer in protobuf, and the ms since the start. */
   async until(method: string, path: string, json?: object): Promise<{ body: Buffer; ms: number }> {
     for (;;) {
-      const body = await this.#send(method, path, json).catch(String);
+      const body = await this.send(method, path, json).catch(String);
       const ms = performance.now() - this.#beganMs;
       if (typeof body !== "string") return { body, ms };
       if (ms > TIMEOUT_MS || this.#process.end !== undefined)
@@ -51,7 +54,8 @@ export class ApiServer implements AsyncDisposable {
     await this.#process[Symbol.asyncDispose]();
   }
 
-  async #send(method: string, path: string, json?: object): Promise<Buffer> {
+  /** Throws unless the request succeeds. */
+  async send(method: string, path: string, json?: object): Promise<Buffer> {
     const headers = {
       authorization: `Bearer ${TOKEN}`,
       accept: "application/vnd.kubernetes.protobuf",

@@ -1,4 +1,4 @@
-/** `npm run bench kubernetes`: how long a real API server takes to start on a store full of pods. */
+/** `npm run bench kubernetes`: the requests of a real API server, and its start on a store full of pods. */
 import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -14,19 +14,25 @@ import { quiet } from "../product/rounds.ts";
 import type { System } from "../product/system.ts";
 import { ApiServer } from "./api-server.ts";
 import { Fields } from "./fields.ts";
-import { compareFresh, RUN_OPTIONS, type Turn } from "./fresh-runs.ts";
+import { compareFresh, RUN_OPTIONS, readRows, type Turn } from "./fresh-runs.ts";
 import { KvClient, transactionOf } from "./kv-client.ts";
 import { POD, POD_NAME, POD_STATUS } from "./sample-pod.ts";
 
 const NAMESPACE = "/api/v1/namespaces/default";
+const REQUESTS = { objects: 2_000, clients: 16 } as const;
 const PUTS_PER_TRANSACTION = 100;
 
 export async function benchKubernetes(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
-    options: { pods: { type: "string", default: "20000" }, ...RUN_OPTIONS },
+    options: {
+      pods: { type: "string", default: "20000" },
+      rows: { type: "string" },
+      ...RUN_OPTIONS,
+    },
   });
   const pods = readCount("--pods", values.pods, 1_000_000);
+  const rows = readRows(["requests", "start"], values.rows);
   const program = installed("kube-apiserver");
   if (program === undefined) throw usageError("this bench needs kube-apiserver on the PATH");
   const addresses = Object.values(networkInterfaces()).flat();
@@ -34,9 +40,12 @@ export async function benchKubernetes(args: readonly string[]): Promise<void> {
   const version = spawnSync(program, ["--version"], { encoding: "utf8" }).stdout.trim();
   const folder = await mkdtemp(join(tmpdir(), "caucus-kubernetes-"));
   try {
-    await compareFresh(`${version}, ${pods.toLocaleString("en")} pods`, values, (turn) =>
-      turn.withSystem(1, (system) => measure(turn, system, { folder, pods, program })),
-    );
+    await compareFresh(`${version}, ${pods.toLocaleString("en")} pods`, values, async (turn) => {
+      if (rows.includes("requests"))
+        await turn.withSystem(3, (system) => measureRequests(turn, system, program, folder));
+      if (rows.includes("start"))
+        await turn.withSystem(1, (system) => measure(turn, system, { folder, pods, program }));
+    });
   } finally {
     await rm(folder, { recursive: true });
   }
@@ -53,6 +62,39 @@ function repeatWithOnlyLoopback(): void {
   process.exitCode = status ?? 1;
 }
 
+/** Creates, updates and gets ConfigMaps of 1 kB, as `kubectl` and controllers do. */
+async function measureRequests(
+  turn: Turn,
+  system: System,
+  program: string,
+  folder: string,
+): Promise<void> {
+  const [port = 0] = await freePorts(1);
+  const etcdPorts = system.nodes.map(({ etcdPort = 0 }) => etcdPort);
+  await using server = new ApiServer(program, folder, port, etcdPorts);
+  const path = `${NAMESPACE}/configmaps`;
+  await server.until("GET", "/readyz");
+  await server.until("GET", NAMESPACE);
+  const mapOf = (name: string, text: string): object => ({
+    metadata: { name },
+    data: { text: text.repeat(1_000) },
+  });
+  const requests: Readonly<Record<string, (name: string) => Promise<Buffer>>> = {
+    creates: (name) => server.send("POST", path, mapOf(name, "a")),
+    updates: (name) => server.send("PUT", `${path}/${name}`, mapOf(name, "b")),
+    gets: (name) => server.send("GET", `${path}/${name}`),
+  };
+  for (const [kind, request] of Object.entries(requests)) {
+    let next = 0;
+    const loop = async (): Promise<void> => {
+      while (next < REQUESTS.objects) await request(`map-${next++}`);
+    };
+    await turn.measure(system, `2,000 ${kind} of 16 clients on three members, ms`, () =>
+      Promise.all(Array.from({ length: REQUESTS.clients }, loop)),
+    );
+  }
+}
+
 async function measure(
   turn: Turn,
   system: System,
@@ -61,7 +103,7 @@ async function measure(
   const [port = 0] = await freePorts(1);
   const etcdPort = system.nodes[0]?.etcdPort ?? 0;
   {
-    await using first = new ApiServer(program, folder, port, etcdPort);
+    await using first = new ApiServer(program, folder, port, [etcdPort]);
     await first.until("GET", "/readyz");
     await first.until("POST", `${NAMESPACE}/serviceaccounts`, { metadata: { name: "default" } });
     await first.until("POST", `${NAMESPACE}/pods`, POD);
@@ -69,7 +111,7 @@ async function measure(
   }
   turn.note("bytes of a stored pod", await copyPod(etcdPort, pods));
   await quiet(system);
-  await using server = new ApiServer(program, folder, port, etcdPort);
+  await using server = new ApiServer(program, folder, port, [etcdPort]);
   // The server refuses a list without a limit until its watch cache is filled.
   const listed = async (): Promise<number> => {
     const { body, ms } = await server.until("GET", "/api/v1/pods?resourceVersion=0");

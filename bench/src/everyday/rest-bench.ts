@@ -18,6 +18,7 @@ import {
 } from "./fresh-runs.ts";
 
 const REST_MS = 5_000;
+const FAILOVER_MS_MAX = 30_000;
 const FIRST_PUTS = 1_500;
 const LOAD = { puts: 30_000, gets: 60_000, connections: 64 } as const;
 
@@ -30,7 +31,7 @@ export async function benchRest(args: readonly string[]): Promise<Comparison> {
       ...RUN_OPTIONS,
     },
   });
-  const rows = readRows(["rest", "puts", "load"], values.rows);
+  const rows = readRows(["rest", "puts", "load", "failover"], values.rows);
   const settleMs = 1_000 * readCount("--settle", values.settle, 3_600);
   return compareFresh("three nodes", values, (turn) =>
     turn.withSystem(3, async (system) => {
@@ -58,11 +59,13 @@ export async function benchRest(args: readonly string[]): Promise<Comparison> {
           get(system),
         );
       }
+      if (rows.includes("failover"))
+        turn.note("from kill -9 of the leader to the next put, ms", await failOver(system));
     }),
   );
 }
 
-async function put(system: System, puts: number, connections: number): Promise<number> {
+export async function put(system: System, puts: number, connections: number): Promise<number> {
   const revisions = new Set<number>();
   const ms = await call(system, "Put", puts, connections, (answer) =>
     revisions.add(revisionOf(answer)),
@@ -99,6 +102,28 @@ async function call(
   const beganMs = performance.now();
   await Promise.all(Array.from({ length: connections }, loop));
   return performance.now() - beganMs;
+}
+
+/** Begins a put every 20 ms without waiting, because one that went to the dead leader may take seconds to fail. */
+async function failOver({ nodes }: System): Promise<number> {
+  const ending = new AbortController();
+  const signal = AbortSignal.any([ending.signal, AbortSignal.timeout(FAILOVER_MS_MAX)]);
+  process.kill((nodes[0] as SystemNode).pid, "SIGKILL");
+  const killedMs = performance.now();
+  let tookMs = Number.NaN;
+  for (let sent = 0; !signal.aborted; await sleep(20)) {
+    const { etcdPort, host } = nodes[1 + (sent++ % 2)] as SystemNode;
+    const request = { method: "POST", body: '{"key":"aw=="}', signal };
+    fetch(`http://${host}:${etcdPort}/v3/kv/put`, request).then(
+      ({ ok }) => {
+        if (!ok || signal.aborted) return;
+        tookMs = performance.now() - killedMs;
+        ending.abort();
+      },
+      () => {},
+    );
+  }
+  return tookMs;
 }
 
 function megabytesOf({ nodes }: System): number {

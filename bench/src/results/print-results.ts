@@ -20,7 +20,7 @@ function pageOf(results: Results): string {
 |---|---|---|---|---|
 ${rows.join("\n")}
 
-Measured with Node.js ${results.node}, on ${results.machine}.
+Measured with Node.js ${results.node}, ${results.hasCachedCode ? "with" : "without"} V8's cached code, on ${results.machine}.
 
 `;
   const page = readFileSync(PAGE, "utf8");

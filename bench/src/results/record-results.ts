@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 import { parseArgs } from "node:util";
 import { etcdVersion } from "@caucus/base/testing";
+import { hasCachedCode } from "../everyday/footprint-bench.ts";
 import type { Comparison } from "../everyday/fresh-runs.ts";
 import { benchHeavy } from "../everyday/heavy-bench.ts";
 import { benchRest } from "../everyday/rest-bench.ts";
@@ -27,6 +28,7 @@ export async function recordResults(args: readonly string[]): Promise<void> {
   const results: Results = {
     machine: `${availableParallelism()} cores of ${cpus()[0]?.model}`,
     node: process.versions.node,
+    hasCachedCode: hasCachedCode(),
     systems: [ownName(), `etcd ${etcd}`],
     benches,
   };

@@ -7,6 +7,8 @@ export const RESULTS_FILE: URL = new URL("../../../results.json", import.meta.ur
 export interface Results {
   readonly machine: string;
   readonly node: string;
+  /** Whether the nodes have started from the code that V8 compiled during the build. */
+  readonly hasCachedCode?: boolean;
   /** Their names and versions, Caucus first. */
   readonly systems: readonly string[];
   /** By the arguments of `npm run bench`, and then by row: for each system, the figure of each run. */
