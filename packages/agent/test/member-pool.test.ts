@@ -15,12 +15,12 @@ function poolOf(t: TestContext, members: () => GossipedNode[]) {
 }
 
 test("V19: dead members count only while none lives, and also after gossip has forgotten them", (t) => {
-  t.mock.timers.enable({ apis: ["setInterval"] });
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   let nodes: GossipedNode[] = [];
   const pool = poolOf(t, () => nodes);
   const seen = [[node(1, "dead"), node(2, "live")], [node(1, "dead")], []].map((shown) => {
     nodes = shown;
-    t.mock.timers.tick(1_000);
+    t.mock.timers.tick(1_100);
     return [false, true].map((orLost) => pool.members({ orLost }).map(({ label }) => label));
   });
   assert.deepEqual(seen, [
