@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { test } from "node:test";
 import { promisify } from "node:util";
 
-/** Prints the largest young generation, in MiB, while objects survive and a thread starts. */
+/** Prints the largest young generation, in MiB, while objects survive and a thread starts, and that of a later thread. */
 const PROGRAM = `
   import { MEMORY, setMemory } from "${import.meta.resolve("@caucus/base/internal")}";
   import { limitYoungGeneration } from "${import.meta.resolve("./garbage-collector.js")}";
@@ -20,12 +20,18 @@ const PROGRAM = `
     const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");
     bytes = Math.max(bytes, young.space_size);
   }
-  process.stdout.write(String(bytes / 2 ** 20));
+  const ofThread = new Worker(
+    'require("node:worker_threads").parentPort.postMessage(require("node:v8").getHeapSpaceStatistics())',
+    { eval: true, execArgv: [], resourceLimits: { maxYoungGenerationSizeMb: 12 } },
+  );
+  const spaces = await new Promise((resolve) => ofThread.once("message", resolve));
+  const { space_available_size, space_used_size } = spaces.find((space) => space.space_name === "new_space");
+  process.stdout.write(JSON.stringify([bytes / 2 ** 20, (space_available_size + space_used_size) / 2 ** 20]));
 `;
 
-async function youngMib(...flags: string[]): Promise<number> {
+async function youngMib(...flags: string[]): Promise<[own: number, ofThread: number]> {
   const args = [...flags, "--input-type=module", "--eval", PROGRAM];
-  return Number((await promisify(execFile)(process.execPath, args)).stdout);
+  return JSON.parse((await promisify(execFile)(process.execPath, args)).stdout);
 }
 
 const skip = !process.versions.v8.startsWith("13.") && "only for Node.js 24";
@@ -33,7 +39,8 @@ const skip = !process.versions.v8.startsWith("13.") && "only for Node.js 24";
 test("the young generation stops at its share, unless the user has sized it", {
   skip,
 }, async () => {
-  const limited = await youngMib();
+  const [limited, ofThread] = await youngMib();
+  assert.ok(ofThread > 3, `a later thread began with ${ofThread} MiB, and can't grow`);
   assert.ok(limited >= 8 && limited < 16, `it had ${limited} MiB`);
-  assert.ok((await youngMib("--max-semi-space-size=16")) >= 16);
+  assert.ok((await youngMib("--max-semi-space-size=16"))[0] >= 16);
 });

@@ -15,6 +15,9 @@ const HEAP_GROWTH_PERCENT = 150;
  */
 const YOUNG_CAPACITY_MB = 8;
 
+/** That of a reader thread. V8 lowers it for a thread with a smaller limit. */
+const THREAD_SEMI_SPACE_MB = 4;
+
 /** Suits V8's garbage collector to a process that moves many bytes. */
 export function tuneCollector(): void {
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
@@ -29,6 +32,8 @@ export function tuneCollector(): void {
 export function limitYoungGeneration(nodeOptions: string | undefined, ended: AbortSignal): void {
   const isChosen = /semi.space/.test(`${process.execArgv} ${nodeOptions}`);
   if (isChosen || !process.versions.v8.startsWith("13.")) return;
+  // The factor also holds for threads, so those that start later begin with their whole young generation.
+  setFlagsFromString(`--min-semi-space-size=${THREAD_SEMI_SPACE_MB}`);
   let factor = 2;
   const adjust = (): void => {
     const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");
