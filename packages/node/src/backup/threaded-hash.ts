@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 
 /** Starting a thread costs about as much as hashing this many bytes. */
@@ -21,6 +22,9 @@ export class ThreadedHash implements Disposable {
   readonly #held: Uint8Array[] = [];
   #bytes = 0;
   #thread: Worker | undefined;
+  /** Whether the thread runs. Otherwise this thread hashes, so that a lack of threads or files fails no backup. */
+  #started: Promise<boolean> | undefined;
+  readonly #inPlace = createHash("sha256");
   /** One for each message that the thread has not answered, in order. */
   readonly #waiting: ((answer: string) => void)[] = [];
   #failure: Error | undefined;
@@ -32,16 +36,16 @@ export class ThreadedHash implements Disposable {
   async update(piece: Uint8Array): Promise<void> {
     this.#held.push(piece);
     this.#bytes += piece.length;
-    if (this.#bytes > HELD_BYTES_MAX)
-      await Promise.all(this.#held.splice(0).map((each) => this.#ask(each)));
+    if (this.#bytes <= HELD_BYTES_MAX) return;
+    this.#started ??= this.#start();
+    if (await this.#started) await Promise.all(this.#held.splice(0).map((each) => this.#ask(each)));
+    else for (const each of this.#held.splice(0)) this.#inPlace.update(each);
   }
 
   /** In hexadecimal. */
   async digest(): Promise<string> {
-    if (this.#bytes <= HELD_BYTES_MAX)
-      return this.#held
-        .reduce((hash, piece) => hash.update(piece), createHash("sha256"))
-        .digest("hex");
+    if (!(await this.#started))
+      return this.#held.reduce((hash, piece) => hash.update(piece), this.#inPlace).digest("hex");
     const digest = await this.#ask(null);
     if (this.#failure !== undefined) throw this.#failure;
     return digest;
@@ -52,15 +56,29 @@ export class ThreadedHash implements Disposable {
     void this.#thread?.terminate();
   }
 
+  async #start(): Promise<boolean> {
+    // Nobody would end a thread that starts after the hash is closed.
+    if (this.#failure !== undefined) return false;
+    try {
+      const thread = new Worker(THREAD, { eval: true, execArgv: [], env: {} });
+      this.#thread = thread;
+      const ended = new Promise((resolve) => thread.once("exit", resolve));
+      await Promise.race([once(thread, "online"), ended]);
+      thread
+        .on("message", (answer: string) => this.#waiting.shift()?.(answer))
+        .on("error", (error) => this.#fail(error));
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
   #ask(piece: Uint8Array | null): Promise<string> {
     return new Promise((resolve) => {
       this.#waiting.push(resolve);
       try {
         if (this.#failure !== undefined) throw this.#failure;
-        this.#thread ??= new Worker(THREAD, { eval: true, execArgv: [], env: {} })
-          .on("message", (answer: string) => this.#waiting.shift()?.(answer))
-          .on("error", (error) => this.#fail(error));
-        this.#thread.postMessage(piece, piece === null ? [] : [piece.buffer as ArrayBuffer]);
+        this.#thread?.postMessage(piece, piece === null ? [] : [piece.buffer as ArrayBuffer]);
       } catch (thrown) {
         this.#fail(thrown as Error);
       }
