@@ -75,7 +75,7 @@ async function measureMemory(turn: Turn, system: System): Promise<void> {
   turn.note(ROWS.command, Number(/VmHWM:\s+(\d+)/.exec(stdout)?.[1]) / 1_024);
 }
 
-/** A scraped node also samples the lag of its event loop, and most nodes in use are scraped. */
+/** The first scrape starts the observers of a process, and most nodes in use are scraped. */
 function measureWakeUps(turn: Turn, system: System): Promise<void> {
   const [leader, follower] = system.processes as [NodeProcess, NodeProcess];
   return besideAgent(system, async (agent) => {
