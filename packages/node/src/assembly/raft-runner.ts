@@ -175,7 +175,7 @@ export class RaftRunner {
 
   /** N16: Raft starts here and nowhere else. */
   #beginRaft(active: ActiveMember): void {
-    const { alarm, clock, lifecycle, rpc, storage, shutdown } = this.#node;
+    const { clock, lifecycle, rpc, storage, shutdown } = this.#node;
     if (lifecycle.life.kind !== "returning") return;
     lifecycle.enter({ kind: "member", active });
     this.#changed();
@@ -184,16 +184,7 @@ export class RaftRunner {
     this.#running = active;
     this.#tickSoon();
     const { driver } = active.raft;
-    const handler = storage.space ? withinRoom(driver, storage.space, clock) : driver;
-    rpc.setPeerHandler({
-      receive(messages) {
-        handler.receive(messages);
-        alarm.tickIfNear();
-      },
-      refused: (from, why) => handler.refused(from, why),
-      receiveSnapshot: (header) => handler.receiveSnapshot(header),
-      snapshotReceived: (header, install) => handler.snapshotReceived(header, install),
-    });
+    rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, clock) : driver);
     if (shutdown.yielding !== undefined) this.#yield(active);
     for (const job of active.jobs) lifecycle.background(job.run());
   }

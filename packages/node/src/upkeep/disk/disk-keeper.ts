@@ -9,8 +9,7 @@ import { DeletionGate } from "./deletion-gate.ts";
 import { limitsOfDisk } from "./disk-rules.ts";
 import { LeaderDisks } from "./leader-disks.ts";
 
-/** A little less than a second, so that a member at rest looks at each whole second. */
-const LOOK_EVERY_MS = 900;
+const LOOK_EVERY_MS = 1_000;
 const LOOK_CLOSELY_EVERY_MS = 100;
 const REPORT_LIMITS = { beginWithinMs: 1_000, timeoutMs: 1_000 };
 /** Pause after asking the engine for room, in ms. It doubles while nothing is being removed. */
@@ -76,7 +75,7 @@ export class DiskKeeper {
   }
 
   async #watch(): Promise<void> {
-    const { raft, rest, self, signal, logger, sleep, space, state } = this.#parts;
+    const { raft, self, signal, logger, sleep, space, state } = this.#parts;
     let use = readSpaceUse(state);
     let writtenBytes = use.spentBytes;
     while (!signal.aborted) {
@@ -97,7 +96,7 @@ export class DiskKeeper {
         this.leader.act(orders);
       } else void this.#report(report);
       this.#log();
-      await (space?.reading.isNearlyFull ? sleep(LOOK_CLOSELY_EVERY_MS) : rest(LOOK_EVERY_MS));
+      await sleep(space?.reading.isNearlyFull ? LOOK_CLOSELY_EVERY_MS : LOOK_EVERY_MS);
       await space?.look();
     }
   }
@@ -135,10 +134,10 @@ export class DiskKeeper {
 
   /** N153: drops the log that nobody needs, and has the engine give back what was removed. */
   async #makeRoom(space: DiskSpace): Promise<void> {
-    const { clock, raft, rest, signal, sleep, state } = this.#parts;
+    const { clock, raft, signal, sleep, state } = this.#parts;
     let last = { removed: "", atMs: -Infinity, pauseMs: 0 };
     const sweptAtStart = readCounters(state).history.sweptRevision;
-    for (; !signal.aborted; await (this.#state === "ok" ? rest : sleep)(RECLAIM_PAUSE_MS)) {
+    for (; !signal.aborted; await sleep(RECLAIM_PAUSE_MS)) {
       if (this.#state === "ok") {
         last = { ...last, removed: "" };
         continue;
