@@ -12,6 +12,7 @@ export {
   type MemorySizes,
   memorySizes,
   READER_BYTES,
+  READER_YOUNG_GENERATION_MB,
   setMemory,
 } from "./memory-sizes.ts";
 export { terminalText } from "./printable.ts";

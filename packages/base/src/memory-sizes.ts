@@ -11,6 +11,9 @@ export const MEMORY_MB_MIN = { member: 512, agent: 320 } as const;
 /** What one reader thread counts for: its heap, and the buffers that it has not freed yet. */
 export const READER_BYTES: number = 48 * MIB;
 
+/** The young generation of a reader thread. A page's objects fit, and its buffers are freed soon. */
+export const READER_YOUNG_GENERATION_MB = 12;
+
 /** The least and the full size of each part, in MiB. None of them may change the result of a command. */
 const PARTS = {
   // Node.js 24 would let it grow to 128, which makes no request faster.

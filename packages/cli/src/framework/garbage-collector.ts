@@ -1,5 +1,11 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
-import { MEMORY, MEMORY_MB_MIN, memorySizes, setMemory } from "@caucus/base/internal";
+import {
+  MEMORY,
+  MEMORY_MB_MIN,
+  memorySizes,
+  READER_YOUNG_GENERATION_MB,
+  setMemory,
+} from "@caucus/base/internal";
 
 /**
  * How far the heap may grow from one full collection to the next. After a quiet spell, V8 chooses so
@@ -15,8 +21,8 @@ const HEAP_GROWTH_PERCENT = 150;
  */
 const YOUNG_CAPACITY_MB = 8;
 
-/** That of a reader thread. V8 lowers it for a thread with a smaller limit. */
-const THREAD_SEMI_SPACE_MB = 4;
+/** V8 counts a young generation as three semi-spaces. It lowers this for a thread with a smaller limit. */
+const THREAD_SEMI_SPACE_MB = READER_YOUNG_GENERATION_MB / 3;
 
 /** Suits V8's garbage collector to a process that moves many bytes. */
 export function tuneCollector(): void {

@@ -12,11 +12,15 @@ interface Timers {
  */
 export const SLEEP_MS_MAX = 110;
 
+/** After this long without a tick, a member that is awake anyway takes the next one early. */
+const EARLY_AFTER_MS = 80;
+
 /** N180: the only timer of a node. It sleeps until the earliest time that anybody has asked for. */
 export class Alarm {
   readonly #runtime: Timers;
   #tick: ((dueMs: number) => void) | undefined;
   #dueMs: number = Number.POSITIVE_INFINITY;
+  #rangMs = 0;
   /** Undefined while no timer is set: before the start, during a tick and after the stop. */
   #cancel: (() => void) | undefined;
 
@@ -37,6 +41,12 @@ export class Alarm {
     this.#cancel();
     this.#set();
   };
+
+  /** Call this when a message has woken the process. A follower at rest then ticks with its heartbeats. */
+  tickIfNear(): void {
+    const sleptMs = this.#runtime.clock.monotonicMs() - this.#rangMs;
+    if (this.#cancel !== undefined && sleptMs >= EARLY_AFTER_MS) this.#ring();
+  }
 
   /** `tick` is given the time at which it was due. */
   start(tick: (dueMs: number) => void): void {
@@ -60,7 +70,8 @@ export class Alarm {
     this.#cancel?.();
     this.#cancel = undefined;
     const dueMs = this.#dueMs;
-    this.#dueMs = this.#runtime.clock.monotonicMs() + SLEEP_MS_MAX;
+    this.#rangMs = this.#runtime.clock.monotonicMs();
+    this.#dueMs = this.#rangMs + SLEEP_MS_MAX;
     try {
       this.#tick?.(dueMs);
     } finally {

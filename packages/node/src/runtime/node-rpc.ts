@@ -26,6 +26,8 @@ export interface NodeRpcOptions {
   readonly logger: Logger;
   /** Undefined on a node without a secret. */
   readonly security?: NodeSecurity | undefined;
+  /** Called after messages from a peer have woken the process, so that other work can share the wake-up. */
+  readonly woken?: () => void;
 }
 
 /**
@@ -116,7 +118,8 @@ export class GrpcNodeRpc implements NodeRpc {
   }
 
   setPeerHandler(handler: PeerHandler | undefined): void {
-    this.#server.setPeerHandler(handler);
+    const { woken } = this.#options;
+    this.#server.setPeerHandler(handler && woken ? withWakeUps(handler, woken) : handler);
   }
 
   listen(address: string, option: string): Promise<string> {
@@ -132,4 +135,16 @@ export class GrpcNodeRpc implements NodeRpc {
     this.#transport?.close();
     this.calls.close();
   }
+}
+
+function withWakeUps(handler: PeerHandler, woken: () => void): PeerHandler {
+  return {
+    receive(messages) {
+      handler.receive(messages);
+      woken();
+    },
+    refused: (from, why) => handler.refused(from, why),
+    receiveSnapshot: (header) => handler.receiveSnapshot(header),
+    snapshotReceived: (header, install) => handler.snapshotReceived(header, install),
+  };
 }

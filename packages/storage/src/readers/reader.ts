@@ -1,5 +1,6 @@
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { CaucusError } from "@caucus/base";
+import { READER_YOUNG_GENERATION_MB } from "@caucus/base/internal";
 import { threadFlags } from "../database/writer-script.ts";
 import { failureText } from "../storage-failure.ts";
 import type { StepReply } from "./reader-jobs.ts";
@@ -7,8 +8,6 @@ import type { ReaderRequest, ReaderStart, WriteNotice } from "./reader-protocol.
 
 /** The thread has its next step at hand while the main thread is busy, and few results wait in memory. */
 const STEPS_SENT_MAX = 3;
-/** A page's objects fit, and the memory of its buffers is freed soon. */
-const YOUNG_GENERATION_MB = 12;
 
 interface Step {
   /** Called when the step is sent. It throws if the step is no longer wanted. */
@@ -38,7 +37,7 @@ export class Reader {
     this.#thread = new Worker(new URL("./reader-thread.js", import.meta.url), {
       workerData: { ...start, notices },
       transferList: [notices],
-      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+      resourceLimits: { maxYoungGenerationSizeMb: READER_YOUNG_GENERATION_MB },
       ...threadFlags(),
     });
     let cause = "it has exited";

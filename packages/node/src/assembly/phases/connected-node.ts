@@ -17,7 +17,7 @@ export interface ConnectedNode extends LocalNode, NodeContext {
 
 /** `admin` answers the requests that other members send to their leader. */
 export function connectNode(local: LocalNode, admin: NodeCallHandler["admin"]): ConnectedNode {
-  const { config, lifecycle, logger, receipts, runtime } = local;
+  const { alarm, config, lifecycle, logger, receipts, runtime } = local;
   const handler = createNodeCallHandler(local, admin);
   const rpc = runtime.openRpc({
     handler,
@@ -25,6 +25,7 @@ export function connectNode(local: LocalNode, admin: NodeCallHandler["admin"]): 
     rng: runtime.rng,
     logger,
     security: config.security,
+    woken: () => alarm.tickIfNear(),
   });
   const { calls } = rpc;
   const lastIndex = (): number => lifecycle.active?.raft.driver.view().lastIndex ?? 0;
