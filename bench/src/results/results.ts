@@ -46,8 +46,10 @@ export const GROUPS: readonly Group[] = [
   },
   {
     title: "Heavy reads of 100,000 values",
-    command: "heavy --rows lists,backup",
+    command: "heavy --rows pages,lists,names,backup",
     rows: [
+      ["three clients list all, in pages", "s", "three clients list all"],
+      ["all names, ten times", "s", "all names"],
       ["600 lists of 500 keys", "s", "600 lists"],
       ["a put during those lists, median", "ms", "the bystander beside `lists`, median"],
       ["a put during those lists, p99", "ms", "the bystander beside `lists`, p99"],
@@ -61,6 +63,7 @@ export const GROUPS: readonly Group[] = [
       ["a put of a single client", "ms", "one client's first"],
       ["30,000 puts of 64 clients", "s", "30,000 puts"],
       ["60,000 gets of 64 clients", "s", "60,000 linearizable gets"],
+      ["from kill -9 of the leader to the next put", "ms", "from kill -9"],
       ["memory of a member at rest", "MB", "memory of the largest node at rest"],
     ],
   },
