@@ -34,6 +34,7 @@ export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
 export { asConsulArchive } from "./backup/archive/consul-archive.ts";
+export { copyBackup, saveBackup } from "./backup/backup-file.ts";
 export { type BackupState, withBackupState } from "./backup/open-backup.ts";
 export {
   type Followed,

@@ -1,7 +1,7 @@
 /** Reads lines of NAME:PASSWORD. No message quotes a line: it may be all password. */
 import { printable } from "@caucus/base";
 import { ExitError } from "../../framework/command/exit-codes.ts";
-import { jsonOf } from "../export/imported-keys.ts";
+import { jsonOf } from "../../framework/json-text.ts";
 
 export interface PasswordLine {
   /** With `user:`. */

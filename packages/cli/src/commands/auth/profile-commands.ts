@@ -13,8 +13,8 @@ import { type CliCommand, defineCommand } from "../../framework/command/command.
 import { defineCommandGroup } from "../../framework/command/command-group.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import { makeDirectory } from "../../framework/make-directory.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
-import { print } from "../client/output.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { jsonText, print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 
 const NAME = { name: "NAME", doc: "The name of the profile." } as const;

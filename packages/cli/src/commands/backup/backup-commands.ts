@@ -3,7 +3,7 @@ import { existsSync, realpathSync, statSync } from "node:fs";
 import { CaucusError } from "@caucus/base";
 import type { BackupOptions, Client } from "@caucus/client";
 import { type BackupSummary, readBackup, readManifest, restoreBackup } from "@caucus/node";
-import { copyBackup, saveBackup } from "../../daemon/backup/backup-file.ts";
+import { copyBackup, saveBackup } from "@caucus/node/internal";
 import { type ByteSink, type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, isDiskFull } from "../../framework/command/exit-codes.ts";
 import { editDistance } from "../../framework/command/nearest-name.ts";

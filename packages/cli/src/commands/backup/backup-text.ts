@@ -1,4 +1,4 @@
-import type { BackupManifest, BackupSummary, NewCluster } from "@caucus/node";
+import type { BackupManifest, BackupSummary } from "@caucus/node";
 import { timeText } from "../../framework/command/given-time.ts";
 import { tableText } from "../client/table-text.ts";
 
@@ -40,25 +40,4 @@ export function summaryText(summary: BackupSummary): string {
         : `NO: ${notCompared}`,
     ],
   ]);
-}
-
-export function newClusterText(
-  { cluster, isSecured, label, revision, tokens }: NewCluster,
-  directory: string,
-  moreFlags = "",
-): string {
-  const flags = moreFlags + (isSecured ? " --secret-file FILE" : "");
-  return [
-    `Node ${label} is the only member of the new cluster ${cluster}, which begins at revision ${revision}.`,
-    ...(tokens === 0
-      ? []
-      : [
-          `Tokens taken over: ${tokens}. Any that were revoked since are valid again; see "caucus auth token list".`,
-        ]),
-    ...(isSecured ? ["The cluster requires a secret, either the old one or a new one."] : []),
-    "Start it, let the others join with empty directories, and restart the clients:",
-    `  caucus node --id ${label} --data-dir ${directory} --listen HOST:PORT${flags}`,
-    `  caucus node --id N --data-dir EMPTY --listen … --join HOST:PORT${flags}`,
-    "Options are not part of the data: add those that you need, such as --etcd-addr, --dns-addr or --hold-state-level.",
-  ].join("\n");
 }

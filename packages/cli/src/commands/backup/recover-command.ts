@@ -6,9 +6,9 @@ import { type Member, recoverCluster, type Survivor } from "@caucus/node";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import { dateText } from "../auth/auth-text.ts";
-import { newClusterText } from "./backup-text.ts";
+import { directoryFailed, newClusterText } from "./first-node-schema.ts";
 import { bytesOf, firstLine, interruptible } from "./interruptible.ts";
-import { directoryFailed, REVOKE_TOKENS } from "./restore-command.ts";
+import { REVOKE_TOKENS } from "./restore-command.ts";
 
 const CONSENT = "acknowledged writes may be lost";
 const PROBE_MS = 1_000;

@@ -1,16 +1,17 @@
 import { resolve } from "node:path";
-import { CaucusError } from "@caucus/base";
 import { restoreBackup } from "@caucus/node";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
-import { deniedDirectory } from "../../framework/denied-directory.ts";
 import { tuneCollector } from "../../framework/garbage-collector.ts";
-import { withInodes } from "../../framework/inodes.ts";
 import { CLIENT_SCHEMA } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { BACKUP_FILE } from "./backup-commands.ts";
-import { newClusterText, summaryText } from "./backup-text.ts";
-import { FIRST_NODE_SCHEMA, type FirstNodeFlags } from "./first-node-schema.ts";
+import { summaryText } from "./backup-text.ts";
+import {
+  directoryFailed,
+  FIRST_NODE_SCHEMA,
+  type FirstNodeFlags,
+  newClusterText,
+} from "./first-node-schema.ts";
 import { bytesWithProgress, interruptible } from "./interruptible.ts";
 
 interface RestoreFlags extends FirstNodeFlags {
@@ -63,14 +64,3 @@ export const RESTORE_COMMAND: CliCommand = defineCommand<RestoreFlags>({
     return "ok";
   },
 });
-
-/** Gives errors about the data directory their exit code. */
-export function directoryFailed(directory: string, thrown: unknown): never {
-  if (thrown instanceof ExitError) throw thrown;
-  const { code, message } = CaucusError.from(thrown);
-  const denied = deniedDirectory(directory, thrown);
-  if (denied !== undefined) throw denied;
-  if (code === "conflict") throw new ExitError("storage", message, thrown);
-  if (systemCode(thrown) === undefined || isDiskFull(thrown)) throw withInodes(directory, thrown);
-  throw new ExitError("storage", `the data directory can't be used: ${message}`, thrown);
-}

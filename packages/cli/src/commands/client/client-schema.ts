@@ -1,5 +1,4 @@
 import type { Partially } from "@caucus/base";
-import { terminalText } from "@caucus/base/internal";
 import {
   CLIENT_OPTIONS,
   type Client,
@@ -63,9 +62,4 @@ export function clientOf(
 /** The endpoint of another member, which is reached in the same way as the given ones. */
 export function endpointAt({ endpoint }: ClientFlags, address: string): string {
   return `${endpoint.some((given) => given.startsWith("https:")) ? "https" : "http"}://${address}`;
-}
-
-/** Formats the output of `--json`. */
-export function jsonText(value: unknown): string {
-  return `${terminalText(JSON.stringify(value, null, 2))}\n`;
 }

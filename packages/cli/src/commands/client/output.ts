@@ -3,7 +3,6 @@ import { apiJson } from "@caucus/base";
 import type { StoredValue } from "@caucus/client";
 import type { ByteSink, CommandContext } from "../../framework/command/command.ts";
 import { terminalText } from "../../framework/command/terminal-text.ts";
-import { jsonText } from "./client-schema.ts";
 
 /** Prints `result` for programs, or `text` for people. */
 export function print(
@@ -39,4 +38,13 @@ export function shownValue(stored: Pick<StoredValue, "encoding" | "value">): str
 
 export function bytesOf({ encoding, value }: Pick<StoredValue, "encoding" | "value">): Uint8Array {
   return Buffer.from(value, encoding === "base64" ? "base64" : "utf8");
+}
+
+/** Formats the output of `--json`. */
+export function jsonText(value: unknown): string {
+  return `${terminalText(JSON.stringify(value, null, 2))}\n`;
+}
+
+export function keysText(count: number): string {
+  return `${count} ${count === 1 ? "key" : "keys"}`;
 }

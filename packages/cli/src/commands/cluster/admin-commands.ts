@@ -12,8 +12,9 @@ import {
 import { defineCommandGroup } from "../../framework/command/command-group.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
 import { createProgressBar } from "../../framework/progress-bar.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
+import { jsonText } from "../client/output.ts";
 import { LOCAL_COMMANDS } from "../local/local-commands.ts";
 import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
 import { POLICY_COMMAND } from "./policy-command.ts";

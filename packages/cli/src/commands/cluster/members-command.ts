@@ -1,6 +1,7 @@
 import type { KnownMember } from "@caucus/client";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { jsonText } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 
 /** `caucus members`: lists all nodes that the responding node knows of. */

@@ -7,13 +7,8 @@ import {
 } from "../../framework/command/command.ts";
 import type { ExitName } from "../../framework/command/exit-codes.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
-import {
-  CLIENT_SCHEMA,
-  type ClientFlags,
-  clientOf,
-  endpointAt,
-  jsonText,
-} from "../client/client-schema.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf, endpointAt } from "../client/client-schema.ts";
+import { jsonText } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import { bestView, type NodeReport, noAnswer, reportOf, viewsBehind } from "./node-reports.ts";
 

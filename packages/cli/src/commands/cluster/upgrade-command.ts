@@ -1,7 +1,8 @@
 import { printable } from "@caucus/base";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { jsonText } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 
 const STATUS: CliCommand = defineCommand<ClientFlags>({

@@ -9,9 +9,10 @@ import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-
 import { createProgressBar } from "../../framework/progress-bar.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
+import { keysText } from "../client/output.ts";
 import { BACKUP_OPTION, withKeySource } from "../undo/backup-option.ts";
 import { type KeySource, lastingOf, type Selection } from "../undo/key-source.ts";
-import { keysText, lineOf } from "./key-lines.ts";
+import { lineOf } from "./key-lines.ts";
 
 interface ExportFlags extends ClientFlags {
   readonly prefix: string | undefined;

@@ -18,7 +18,7 @@ import type { Sources } from "../../framework/config/layers.ts";
 import { createProgressBar, type ProgressBar } from "../../framework/progress-bar.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
-import { print, printLines, shownValue } from "../client/output.ts";
+import { keysText, print, printLines, shownValue } from "../client/output.ts";
 import { clusterSource } from "../undo/key-source.ts";
 import {
   applyReview,
@@ -38,7 +38,6 @@ import {
   probeBatch,
   writeBatch,
 } from "./key-batches.ts";
-import { keysText } from "./key-lines.ts";
 import {
   FROM_CONSUL_SCHEMA,
   FROM_ETCD_SCHEMA,

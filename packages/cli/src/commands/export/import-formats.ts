@@ -2,15 +2,8 @@
 import { basename } from "node:path";
 import { decodeLines } from "@caucus/base";
 import { ExitError } from "../../framework/command/exit-codes.ts";
-import {
-  exactBytes,
-  type ImportedKey,
-  isObject,
-  jsonOf,
-  jsonWithFlags,
-  Notes,
-  type Unit,
-} from "./imported-keys.ts";
+import { isObject, jsonOf } from "../../framework/json-text.ts";
+import { exactBytes, type ImportedKey, jsonWithFlags, Notes, type Unit } from "./imported-keys.ts";
 import { readKeyLines } from "./key-lines.ts";
 import { keysOfTree } from "./settings-tree.ts";
 import {

@@ -1,8 +1,10 @@
 /** What the readers of all formats yield, and the rules that hold for every key. */
+
 import { hash } from "node:crypto";
 import { parseU64 } from "@caucus/base/internal";
 import { VALUE_BYTES_MAX } from "@caucus/client";
 import { ExitError } from "../../framework/command/exit-codes.ts";
+import { jsonOf } from "../../framework/json-text.ts";
 
 const KEY_BYTES_MAX = 3_900;
 
@@ -110,22 +112,9 @@ export function invalid(number: number, problem: string, unit: Unit = "line"): E
   return new ExitError("usage", `${unit} ${number}: ${problem}`);
 }
 
-/** Undefined if the text is not JSON. */
-export function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
 /** Like `jsonOf`, but numbers named `flags` become texts, because a double has only 53 of their 64 bits. */
 export function jsonWithFlags(text: string): unknown {
   return jsonOf(text.replace(/([{,]\s*"[Ff]lags"\s*:\s*)(\d+)(?=\s*[,}])/g, '$1"$2"'));
-}
-
-export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Undefined for anything but the decimal text of an unsigned number of 64 bits. */

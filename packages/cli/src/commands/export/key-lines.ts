@@ -1,24 +1,14 @@
 /** The lines that `caucus export` writes and `caucus import` reads. Their fields are those of the API. */
 import { terminalText } from "@caucus/base/internal";
 import type { ListEntry } from "@caucus/client";
-import {
-  exactBytes,
-  type ImportedKey,
-  importedFlags,
-  invalid,
-  isObject,
-  jsonOf,
-} from "./imported-keys.ts";
+import { isObject, jsonOf } from "../../framework/json-text.ts";
+import { exactBytes, type ImportedKey, importedFlags, invalid } from "./imported-keys.ts";
 import { reshapedProblem } from "./store-dumps.ts";
 
 const FIELDS = ["key", "key_encoding", "value", "encoding", "flags"];
 
 /** `GET /api/kv` streams these too, but a cluster chooses them itself. */
 const IGNORED_FIELDS = ["create_revision", "mod_revision", "version"];
-
-export function keysText(count: number): string {
-  return `${count} ${count === 1 ? "key" : "keys"}`;
-}
 
 export function lineOf({ encoding, flags, key, keyEncoding, value }: ListEntry): string {
   const unusual = (name?: string): string | undefined => (name === "base64" ? name : undefined);

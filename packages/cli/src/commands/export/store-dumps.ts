@@ -1,12 +1,12 @@
 /** What `etcdctl get -w json` and `consul kv export` print, and what `/v1/kv/?recurse` answers. */
 import { isUtf8 } from "node:buffer";
 import { ExitError } from "../../framework/command/exit-codes.ts";
+import { isObject } from "../../framework/json-text.ts";
 import {
   exactBytes,
   type ImportedKey,
   importedFlags,
   invalid,
-  isObject,
   type Notes,
   shownKey,
 } from "./imported-keys.ts";

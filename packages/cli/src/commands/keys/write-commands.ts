@@ -15,9 +15,9 @@ import { type CliCommand, defineCommand } from "../../framework/command/command.
 import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
 import { givenValue, KEY, missingKey } from "../client/arguments.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
-import { print, shownValue } from "../client/output.ts";
+import { jsonText, print, shownValue } from "../client/output.ts";
 import { ttlArgument, withLease } from "../locks/lease-arguments.ts";
 import { type DeletedKeys, deleteInPieces } from "./delete-in-pieces.ts";
 

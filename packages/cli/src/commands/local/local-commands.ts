@@ -10,8 +10,8 @@ import {
 } from "../../framework/command/command.ts";
 import { EXIT_CODES } from "../../framework/command/exit-codes.ts";
 import { watchStopSignals } from "../../framework/stop-signal.ts";
-import { jsonText } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
+import { jsonText } from "../client/output.ts";
 import { cleanData, cleanLogs } from "./clean-files.ts";
 import {
   DIRECTORY_SCHEMA,

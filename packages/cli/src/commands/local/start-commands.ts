@@ -5,7 +5,7 @@ import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts"
 import type { ChoiceOption, OptionSchema } from "../../framework/command/option-schema.ts";
 import { createProgressBar, type ProgressBar } from "../../framework/progress-bar.ts";
 import { LOG_SCHEMA } from "../../options/node-schema.ts";
-import { jsonText } from "../client/client-schema.ts";
+import { jsonText } from "../client/output.ts";
 import {
   type ClusterDirectory,
   DIRECTORY_SCHEMA,

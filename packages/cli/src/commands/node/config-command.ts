@@ -21,7 +21,7 @@ import { resolveAgentSettings, resolveMemberSettings } from "../../options/membe
 import { planMemory } from "../../options/memory-plan.ts";
 import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "../../options/node-schema.ts";
 import { declaredServices, describeService } from "../../options/tables/declared-services.ts";
-import { jsonText } from "../client/client-schema.ts";
+import { jsonText } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import { referencePage } from "./reference-page.ts";
 

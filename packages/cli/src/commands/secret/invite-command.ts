@@ -1,8 +1,9 @@
 import type { InvitationBody } from "@caucus/api";
 import { accessOptions } from "../../framework/access/access-options.ts";
 import type { CliCommand } from "../../framework/command/command.ts";
-import { CLIENT_SCHEMA, type ClientFlags, jsonText } from "../client/client-schema.ts";
+import { CLIENT_SCHEMA, type ClientFlags } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
+import { jsonText } from "../client/output.ts";
 import { askNodes } from "./ask-nodes.ts";
 
 export const INVITE_COMMAND: CliCommand = defineChange<

@@ -3,7 +3,7 @@ import { apiJson, formatAddress, printable } from "@caucus/base";
 import type { ServiceEvent, ServiceInstance } from "@caucus/client";
 import type { CommandContext } from "../../framework/command/command.ts";
 import { terminalText } from "../../framework/command/terminal-text.ts";
-import { jsonText } from "../client/client-schema.ts";
+import { jsonText } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 
 const NOTE_CHARACTERS_MAX = 120;

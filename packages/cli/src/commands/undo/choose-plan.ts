@@ -8,7 +8,7 @@ import { ExitError, exitNameOf } from "../../framework/command/exit-codes.ts";
 import { timeText } from "../../framework/command/given-time.ts";
 import { createProgressBar } from "../../framework/progress-bar.ts";
 import { type GivenRevision, resolveRevision, revisionText } from "../client/given-revision.ts";
-import { keysText } from "../export/key-lines.ts";
+import { keysText } from "../client/output.ts";
 import { withKeySource } from "./backup-option.ts";
 import { differences, keyText } from "./differences.ts";
 import {

@@ -12,8 +12,7 @@ import {
   revisionOption,
   revisionText,
 } from "../client/given-revision.ts";
-import { printLines } from "../client/output.ts";
-import { keysText } from "../export/key-lines.ts";
+import { keysText, printLines } from "../client/output.ts";
 import { BACKUP_OPTION, withKeySource } from "./backup-option.ts";
 import { type Difference, differences, keyText, transitionText } from "./differences.ts";
 import { clusterSource, noKeyText, type Pages, type Selection } from "./key-source.ts";

@@ -14,11 +14,10 @@ import {
   readManifest,
   STATE_LEVEL,
 } from "@caucus/node";
-import { readOrigins } from "@caucus/node/internal";
+import { readOrigins, saveBackup } from "@caucus/node/internal";
 import { systemCode } from "../../framework/command/exit-codes.ts";
 import type { BackupCommand, BackupSettings } from "../../options/backup-schema.ts";
 import { runBackupCommand } from "./backup-command.ts";
-import { saveBackup } from "./backup-file.ts";
 import {
   abandonedFile,
   backupName,

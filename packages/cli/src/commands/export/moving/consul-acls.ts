@@ -2,7 +2,8 @@
 import { CaucusError } from "@caucus/base";
 import { AclCopy, HIDDEN } from "@caucus/consul/internal";
 import type { SourceRights } from "@caucus/node/internal";
-import { isObject, type Notes } from "../imported-keys.ts";
+import { isObject } from "../../../framework/json-text.ts";
+import type { Notes } from "../imported-keys.ts";
 import type { ConsulReader } from "./consul-reader.ts";
 
 /** Each type with the path of its list and of one record, and the field of its id. Lists leave out fields. */

@@ -3,7 +3,8 @@ import { CaucusError } from "@caucus/base";
 import { entryIn, NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "@caucus/consul/internal";
 import { clipOutput, type RegistryCommand } from "@caucus/registry";
 import { nodeProblem } from "@caucus/registry/internal";
-import { isObject, type Notes } from "../imported-keys.ts";
+import { isObject } from "../../../framework/json-text.ts";
+import type { Notes } from "../imported-keys.ts";
 import type { ConsulReader, Fields } from "./consul-reader.ts";
 
 const ANY_DATACENTER = { checkDatacenter(): void {} };

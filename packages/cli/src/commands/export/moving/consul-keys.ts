@@ -1,13 +1,7 @@
 /** The keys of a running Consul, as the source of an import. */
 import type { ImportSource } from "@caucus/node";
-import {
-  exactBytes,
-  flagsOf,
-  isObject,
-  jsonWithFlags,
-  type Notes,
-  shownKey,
-} from "../imported-keys.ts";
+import { isObject } from "../../../framework/json-text.ts";
+import { exactBytes, flagsOf, jsonWithFlags, type Notes, shownKey } from "../imported-keys.ts";
 import type { ConsulReader, Fields } from "./consul-reader.ts";
 
 type Page = ReturnType<ImportSource["pages"]> extends AsyncIterable<infer Each> ? Each : never;

@@ -5,7 +5,7 @@ import { Readable } from "node:stream";
 import type { FollowOptions, FollowState } from "@caucus/node/internal";
 import type { CommandContext } from "../../../framework/command/command.ts";
 import type { ProgressBar } from "../../../framework/progress-bar.ts";
-import { keysText } from "../key-lines.ts";
+import { keysText } from "../../client/output.ts";
 
 const WORD = "finish";
 /** Node.js keeps SIGUSR1 for its debugger. */

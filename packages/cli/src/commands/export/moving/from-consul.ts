@@ -6,7 +6,7 @@ import type { RegistryCommand } from "@caucus/registry";
 import type { CommandContext } from "../../../framework/command/command.ts";
 import { type Exit, ExitError } from "../../../framework/command/exit-codes.ts";
 import { readSmallFile } from "../../../framework/secret-source.ts";
-import { newClusterText } from "../../backup/backup-text.ts";
+import { newClusterText } from "../../backup/first-node-schema.ts";
 import { print } from "../../client/output.ts";
 import { tableText } from "../../client/table-text.ts";
 import { Notes } from "../imported-keys.ts";

@@ -7,9 +7,9 @@ import type { CommandContext } from "../../../framework/command/command.ts";
 import { ExitError } from "../../../framework/command/exit-codes.ts";
 import { createProgressBar, type ProgressBar } from "../../../framework/progress-bar.ts";
 import { readSmallFile } from "../../../framework/secret-source.ts";
+import { directoryFailed } from "../../backup/first-node-schema.ts";
 import { interruptible } from "../../backup/interruptible.ts";
-import { directoryFailed } from "../../backup/restore-command.ts";
-import { keysText } from "../key-lines.ts";
+import { keysText } from "../../client/output.ts";
 import type { TargetFlags } from "./moving-schema.ts";
 
 export interface MoveFlags extends TargetFlags {

@@ -1,5 +1,5 @@
 /** Each reason for which Consul refuses a client becomes an option, a difference, or something that is not known. */
-import { isObject } from "../../imported-keys.ts";
+import { isObject } from "../../../../framework/json-text.ts";
 import type { Fields } from "../consul-reader.ts";
 import { type Guards, type MemberOption, SECRET_OPTION } from "./member-options.ts";
 

@@ -3,7 +3,8 @@ import { createReadStream } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { type BackupSummary, readBackup, syncDirectory } from "@caucus/node";
+import { syncDirectory } from "@caucus/storage";
+import { type BackupSummary, readBackup } from "./read-backup.ts";
 
 /** Passes a backup on to `write`, and verifies it on the way. */
 export function copyBackup(
