@@ -19,8 +19,6 @@ test("an import that runs upward is a problem, even of a type", () => {
   ]);
 });
 
-test("a folder that has no place in the order, or too many files, is a problem", () => {
+test("a folder that has no place in the order is a problem", () => {
   assert.match(messages({ "misc/a.ts": "" }).join(), /misc is not in the table/);
-  const crowd = Array.from({ length: 14 }, (_, place) => [`core/file-${place}.ts`, ""]);
-  assert.match(messages(Object.fromEntries(crowd)).join(), /core has more than \d+ files/);
 });

@@ -29,22 +29,13 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["cli", "commands launch daemon options framework"],
 ]);
 
-/** A folder with more files than this, tests aside, has more than one job. */
-const FILES_MAX = 13;
-
-/** Imports run one way between the folders of a package, and no folder is crowded. */
+/** Imports run one way between the folders of a package. */
 export function layers(repository: Repository): Problem[] {
   const problems: Problem[] = [];
-  const counts = new Map<string, number>();
   for (const path of repository.withEnding(".ts")) {
     const [name, folder] = placeOf(path);
     const order = LAYERS.get(name)?.split(" ");
     if (order === undefined || path.endsWith(".test.ts")) continue;
-    const parent = path.slice(0, path.lastIndexOf("/"));
-    counts.set(parent, (counts.get(parent) ?? 0) + 1);
-    if (counts.get(parent) === FILES_MAX + 1) {
-      problems.push({ path, message: `${parent} has more than ${FILES_MAX} files` });
-    }
     if (folder.endsWith(".ts") && !order.some((each) => each.endsWith(".ts"))) continue;
     if (!order.includes(folder)) {
       problems.push({ path, message: `${folder} is not in the table of tools/src/tidy/layers.ts` });
