@@ -1,5 +1,5 @@
 /** The commands of a built checkout: arguments, flags, variables, configuration keys and exit codes. */
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { ABSENT, boundsOf, type Offer, type Place, placeOf, shapeOf } from "./offer.ts";
@@ -40,9 +40,14 @@ interface Modules {
 const MODULES = /(^|[/])(commands|exit-codes|option-schema|read-environment|toml-keys)\.ts$/;
 
 export async function commandsOf(root: string): Promise<Offer> {
-  const urls = readdirSync(join(root, "packages/cli/src"), { recursive: true, encoding: "utf8" })
-    .filter((path) => MODULES.test(path))
-    .map((path) => pathToFileURL(join(root, "packages/cli/dist/src", path.replace(/ts$/, "js"))));
+  const urls = ["packages/cli", "packages/cli-base"]
+    .map((folder) => join(root, folder))
+    .filter((folder) => existsSync(join(folder, "src")))
+    .flatMap((folder) =>
+      readdirSync(join(folder, "src"), { recursive: true, encoding: "utf8" })
+        .filter((path) => MODULES.test(path))
+        .map((path) => pathToFileURL(join(folder, "dist/src", path.replace(/ts$/, "js")))),
+    );
   const cli: Modules = Object.assign(
     {},
     ...(await Promise.all(urls.map(({ href }) => import(href)))),

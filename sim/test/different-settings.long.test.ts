@@ -15,7 +15,7 @@ import { type Client, createClient, nodeTransport } from "@caucus/client";
 import { createSecret } from "@caucus/security";
 import { JwtIssuer } from "@caucus/security/testing";
 import { Dice } from "../src/kernel/dice.ts";
-import { PatchedBuild } from "../src/run/patched-build.ts";
+import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
 import { nextBuild, replace, statesOf } from "./two-builds.ts";
 
 /** Through each node under each leader. */
@@ -89,13 +89,7 @@ async function work(
 }
 
 test("K80: other keys, modes, clocks and builds make no difference to the state, history included", async (t) => {
-  const next = new PatchedBuild(`settings-${process.pid}`, [
-    "server",
-    "http",
-    "etcd",
-    "client",
-    "cli",
-  ]);
+  const next = new PatchedBuild(`settings-${process.pid}`, COMMAND_PACKAGES);
   t.after(() => next.remove());
   next.apply(nextBuild("state"));
   await withCluster({ ...FAULTY_MACHINES, secret: createSecret() }, async (cluster) => {

@@ -10,7 +10,7 @@ import { createClient } from "@caucus/client";
 import { KNOWN_STATE_LEVEL, readAppliedPosition } from "@caucus/kv";
 import { openStorage } from "@caucus/storage";
 import { type Mutant, mutant, patchesOf } from "../src/kernel/mutant.ts";
-import { PatchedBuild } from "../src/run/patched-build.ts";
+import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
 
 const CLIENTS = 4;
 
@@ -52,7 +52,7 @@ export function nextBuild(meaning: TwoBuilds["meaning"]): Mutant {
 
 /** Upgrades all nodes, after rolling two of them back once. Finally, the state level rises. */
 export async function upgradeUnderLoad({ log, meaning }: TwoBuilds): Promise<Upgraded> {
-  const next = new PatchedBuild(`next-${process.pid}`, ["server", "http", "etcd", "client", "cli"]);
+  const next = new PatchedBuild(`next-${process.pid}`, COMMAND_PACKAGES);
   let upgraded: Upgraded | undefined;
   try {
     next.apply(nextBuild(meaning));

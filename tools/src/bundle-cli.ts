@@ -5,7 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { dirname, join, relative, resolve, sep } from "node:path";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type OnResolveArgs, type Plugin } from "esbuild";
 
@@ -16,16 +16,22 @@ const BUNDLE = join(SOURCES, "../bundle/caucus.js");
 const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
 /** Those that only ask a cluster. */
 const CLIENT_COMMANDS = /^\.\/commands\/(keys\/|locks\/|cluster\/(members|status)-)/;
-const NODE_COMMANDS = /^\.\/commands\/node\/(node|log-level)-command/;
-const BUNDLED_PACKAGES = ["@caucus/base", "@caucus/base/denied-access", "@caucus/client"];
+const NODE_COMMAND = "./commands/node/log-level-command.js";
+const BUNDLED_PACKAGES =
+  /^@caucus\/(base(\/denied-access|\/resolve-host)?|client|cli-base\/internal(\/client|\/process)?)$/;
+const BASE_SOURCES = join(SOURCES, "../../../cli-base/dist/src");
 
 /** Returns how the bundle imports a module, or undefined if the module is part of the bundle. */
 function importOf({ importer, kind, path, resolveDir }: OnResolveArgs): string | undefined {
-  if (kind === "entry-point" || BUNDLED_PACKAGES.includes(path)) return undefined;
+  if (kind === "entry-point" || BUNDLED_PACKAGES.test(path)) return undefined;
   if (!path.startsWith(".")) return path;
-  const isOnDemand = kind === "dynamic-import" && importer.startsWith(SOURCES);
+  if (kind !== "dynamic-import") return undefined;
+  // What cli-base loads on demand has a subpath of the same name.
+  if (importer.startsWith(BASE_SOURCES))
+    return `@caucus/cli-base/internal/${basename(path, ".js")}`;
   const isClientCommand = importer === join(SOURCES, "commands.js") && CLIENT_COMMANDS.test(path);
-  return isOnDemand && !isClientCommand ? fromBundle(join(resolveDir, path)) : undefined;
+  const isApart = importer.startsWith(SOURCES) && !isClientCommand;
+  return isApart ? fromBundle(join(resolveDir, path)) : undefined;
 }
 
 function fromBundle(path: string): string {
@@ -95,7 +101,7 @@ const OTHER_COMMANDS: Plugin = {
   name: "other-commands",
   setup({ onResolve }) {
     onResolve({ filter: /^\.\/commands\// }, ({ importer, path }) =>
-      importer === join(SOURCES, "commands.js") && !NODE_COMMANDS.test(path)
+      importer === join(SOURCES, "commands.js") && path !== NODE_COMMAND
         ? { path: fromBundle(join(SOURCES, path)), external: true }
         : undefined,
     );

@@ -68,7 +68,7 @@ function runNodeBundle() {
 
 if (process.argv[2] === "node" && !process.sourceMapsEnabled && hasNodeBundle()) {
   await runNodeBundle();
-} else if (isCurrent(BUNDLE, ["base", "client", "cli"])) {
+} else if (isCurrent(BUNDLE, ["base", "client", "cli-base", "daemon", "migrate", "cli"])) {
   await import(BUNDLE);
 } else if (writtenMs(MAIN) > -Infinity) {
   await import(MAIN);

@@ -1,10 +1,14 @@
-import { CLIENT_SCHEMA } from "../src/commands/client/client-schema.ts";
+import {
+  type AnySchema,
+  type CommandHelp,
+  EXIT_CODES,
+  optionName,
+  usageText,
+  variableName,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
 import { FENCE_SCHEMA } from "../src/commands/client/fence.ts";
 import { COMMANDS, loadAll } from "../src/commands.ts";
-import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
-import { type CommandHelp, usageText } from "../src/framework/command/help-text.ts";
-import { type AnySchema, optionName } from "../src/framework/command/option-schema.ts";
-import { variableName } from "../src/framework/config/read-environment.ts";
 import { codes, table } from "./markdown.ts";
 
 const HEAD = `# Commands

@@ -1,4 +1,4 @@
-import type { CliCommand } from "./framework/command/command.ts";
+import { type CliCommand, completionCommand } from "@caucus/cli-base/internal";
 
 /** A command whose modules are loaded on demand, because most runs need only one command. */
 export interface CommandSource {
@@ -47,7 +47,7 @@ export const COMMANDS: readonly CommandSource[] = [
   source("restore", () => import("./commands/backup/restore-command.ts"), "RESTORE_COMMAND"),
   source("recover", () => import("./commands/backup/recover-command.ts"), "RECOVER_COMMAND"),
   source("rejoin", () => import("./commands/node/rejoin-command.ts"), "REJOIN_COMMAND"),
-  { name: "completion", load: loadCompletion },
+  { name: "completion", load: async () => completionCommand(() => loadAll(COMMANDS)) },
 ];
 
 export function loadAll(sources: readonly CommandSource[]): Promise<readonly CliCommand[]> {
@@ -62,22 +62,15 @@ function source<Exported extends string>(
   return { name, load: async () => (await module())[exported] };
 }
 
-async function loadCompletion(): Promise<CliCommand> {
-  const { completionCommand } = await import("./framework/command/completion.ts");
-  return completionCommand(() => loadAll(COMMANDS));
-}
-
 async function loadNodeCommand(): Promise<CliCommand> {
   // Check first: loading the modules below opens about a hundred files, and fails with an obscure
   // error if that is too many.
-  (await import("./daemon/open-files.ts")).requireOpenFiles();
+  (await import("@caucus/daemon/internal/machine")).requireOpenFiles();
   // Load one after the other: Node.js opens all modules of a single import at the same time.
   await import("@caucus/node/state-machine");
   await import("@caucus/node");
   await import("@caucus/http");
-  const { createNodeCommand } = await import("./commands/node/node-command.ts");
-  const { startMember } = await import("./daemon/start-member.ts");
-  const { startAgent } = await import("./daemon/start-agent.ts");
-  const { supervisingDisk } = await import("./daemon/disk-supervisor.ts");
+  const daemon = await import("@caucus/daemon/internal");
+  const { createNodeCommand, startAgent, startMember, supervisingDisk } = daemon;
   return createNodeCommand(supervisingDisk(startMember), startAgent);
 }

@@ -1,6 +1,5 @@
+import { variableNames, withSubcommands } from "@caucus/cli-base/internal";
 import { type CommandSource, loadAll } from "./commands.ts";
-import { withSubcommands } from "./framework/command/command-words.ts";
-import { variableNames } from "./framework/config/read-environment.ts";
 
 /**
  * The environment variables of all commands. This loads the whole product, so the build replaces this

@@ -1,5 +1,5 @@
+import { EXIT_CODES, isDiskFull } from "@caucus/cli-base/internal";
 import { COMMANDS } from "./commands.ts";
-import { EXIT_CODES, isDiskFull } from "./framework/command/exit-codes.ts";
 import { runCaucus } from "./run-caucus.ts";
 
 // If the terminal or a pipe closes, the process must not crash, so that it can still stop cleanly.

@@ -5,18 +5,24 @@ import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { freePorts } from "@caucus/base/testing";
+import type { Environment } from "@caucus/cli-base/internal";
+import {
+  allowedText,
+  type CliCommand,
+  defaultText,
+  defineCommand,
+  EXIT_CODES,
+  ExitError,
+  optionName,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, DEFAULT_ENDPOINTS } from "@caucus/cli-base/internal/client";
+import { createNodeCommand } from "@caucus/daemon/internal";
+import { LOG_SCHEMA, type LogFlags } from "@caucus/daemon/internal/options";
 import { sourceOf } from "../test/source-of.ts";
-import { CLIENT_SCHEMA, DEFAULT_ENDPOINTS } from "./commands/client/client-schema.ts";
 import { STATUS_COMMAND } from "./commands/cluster/status-command.ts";
 import { DEMO_COMMAND } from "./commands/demo/demo-command.ts";
-import { createNodeCommand } from "./commands/node/node-command.ts";
 import { REJOIN_COMMAND } from "./commands/node/rejoin-command.ts";
 import { COMMANDS as ALL_COMMANDS } from "./commands.ts";
-import { type CliCommand, defineCommand } from "./framework/command/command.ts";
-import { EXIT_CODES, ExitError } from "./framework/command/exit-codes.ts";
-import { allowedText, defaultText, optionName } from "./framework/command/option-schema.ts";
-import type { Environment } from "./framework/config/read-environment.ts";
-import { LOG_SCHEMA, type LogFlags } from "./options/node-schema.ts";
 import { runCaucus } from "./run-caucus.ts";
 
 const COMMANDS: readonly CliCommand[] = [

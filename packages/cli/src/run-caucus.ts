@@ -1,15 +1,24 @@
 import { readFileSync } from "node:fs";
 import { assertNever, CaucusError, holdsSecret, printable, withoutSecrets } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
+import { terminalText } from "@caucus/base/internal";
+import type { CliCommand, CommandContext } from "@caucus/cli-base/internal";
+import {
+  commandFirst,
+  commandNamed,
+  EXIT_CODES,
+  type Exit,
+  ExitError,
+  exitNameOf,
+  guardedErrors,
+  guardedOutput,
+  hasLostBytes,
+  overviewText,
+  unknownVariables,
+  variableNames,
+  withSubcommands,
+} from "@caucus/cli-base/internal";
 import { type CommandSource, loadAll } from "./commands.ts";
-import type { CliCommand, CommandContext } from "./framework/command/command.ts";
-import { commandNamed } from "./framework/command/command-group.ts";
-import { commandFirst, withSubcommands } from "./framework/command/command-words.ts";
-import { EXIT_CODES, type Exit, ExitError, exitNameOf } from "./framework/command/exit-codes.ts";
-import { hasLostBytes } from "./framework/command/given-text.ts";
-import { overviewText } from "./framework/command/help-text.ts";
-import { guardedErrors, guardedOutput, terminalText } from "./framework/command/terminal-text.ts";
-import { unknownVariables, variableNames } from "./framework/config/read-environment.ts";
 import { knownVariables } from "./known-variables.ts";
 
 /** The whole program: runs one command and returns the exit code of the process. */

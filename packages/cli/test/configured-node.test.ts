@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
+import { EXIT_CODES } from "@caucus/cli-base/internal";
 import { startCaucus } from "../testing/caucus-process.ts";
 import { ask, clusterView } from "../testing/index.ts";
 

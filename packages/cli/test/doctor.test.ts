@@ -13,9 +13,9 @@ import {
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { runtimeWarnings } from "@caucus/daemon/internal/machine";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
-import { runtimeWarnings } from "../src/daemon/engine-warnings.ts";
 import { type NodeProcess, ProcessCluster } from "../testing/index.ts";
 import { runCommand } from "../testing/run-command.ts";
 import { doctor, finds, traced } from "./doctor.ts";

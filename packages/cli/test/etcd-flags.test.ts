@@ -2,10 +2,9 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import { close, freePorts, listen } from "@caucus/base/testing";
-import { parseOptions } from "../src/framework/command/option-parser.ts";
-import { resolveMemberSettings } from "../src/options/member-settings.ts";
-import { NODE_SCHEMA } from "../src/options/node-schema.ts";
-import type { MemberSettings } from "../src/options/settings.ts";
+import { parseOptions } from "@caucus/cli-base/internal";
+import type { MemberSettings } from "@caucus/daemon/internal/options";
+import { NODE_SCHEMA, resolveMemberSettings } from "@caucus/daemon/internal/options";
 import { runCommand } from "../testing/run-command.ts";
 import { scratchFolder } from "../testing/scratch-node.ts";
 

@@ -8,11 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { CLIENT_SCHEMA } from "../src/commands/client/client-schema.ts";
+import type { CommandHelp } from "@caucus/cli-base/internal";
+import { type OptionSpec, optionName, withSubcommands } from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
 import { COMMANDS, loadAll } from "../src/commands.ts";
-import { withSubcommands } from "../src/framework/command/command-words.ts";
-import type { CommandHelp } from "../src/framework/command/help-text.ts";
-import { type OptionSpec, optionName } from "../src/framework/command/option-schema.ts";
 import { type Ran, runCommand } from "../testing/run-command.ts";
 import { withClient } from "../testing/served-client.ts";
 

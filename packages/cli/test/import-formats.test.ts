@@ -6,8 +6,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { type Format, readInput } from "../src/commands/export/import-formats.ts";
-import { checkedKeys } from "../src/commands/export/imported-keys.ts";
+import { checkedKeys, type Format, readInput } from "@caucus/migrate/internal";
 import { runCommand } from "../testing/run-command.ts";
 import { withClient } from "../testing/served-client.ts";
 

@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { after, before, describe, it, test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { freePorts } from "@caucus/base/testing";
+import { EXIT_CODES } from "@caucus/cli-base/internal";
 import { VALUE_BYTES_MAX } from "@caucus/client";
 import { createHttpServer, type HttpServer } from "@caucus/http";
 import { createFakeKvService, type FakeKvService } from "@caucus/http/testing";
 import * as node from "@caucus/node";
-import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { type Ran, type RunOptions, runCommand } from "../testing/run-command.ts";
 
 let service: FakeKvService;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { MEMORY_MB_MIN } from "@caucus/base/internal";
-import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
+import { EXIT_CODES } from "@caucus/cli-base/internal";
 import { startCluster, startNode } from "../src/index.ts";
 import { runCommand } from "../testing/run-command.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { close, freePorts, listen } from "@caucus/base/testing";
 import { needs } from "@caucus/base/testing/internal";
-import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
+import { EXIT_CODES } from "@caucus/cli-base/internal";
 import { CAUCUS_BIN, gone, startCaucus, startProgram } from "../testing/caucus-process.ts";
 
 async function memoryNode(...more: readonly string[]): Promise<readonly string[]> {

@@ -47,12 +47,15 @@ test("a command that asks a cluster loads no node, no server and no parser of fi
   assert.deepEqual([...(await packagesLoadedBy("kv", "get", "--help"))].sort(), [
     "base",
     "cli",
+    "cli-base",
     "client",
   ]);
   assert.deepEqual([...(await packagesLoadedBy("import", "--help"))].sort(), [
     "base",
     "cli",
+    "cli-base",
     "client",
+    "migrate",
   ]);
   assert.ok((await packagesLoadedBy("node", "--help")).has("http"), "this test sees nothing");
 });
@@ -76,7 +79,7 @@ test("no documented variable makes a client command load the server", async () =
         }).ended,
     );
     assert.ok(loaded.has("cli"), "this test sees nothing");
-    for (const server of ["node", "kv", "storage", "server", "http", "fastify"])
+    for (const server of ["daemon", "node", "kv", "storage", "server", "http", "fastify"])
       assert.ok(!loaded.has(server), `caucus ${command} loads ${server}`);
   }
 });

@@ -20,6 +20,16 @@ const PACKAGES = [
   "security",
   "registry",
 ];
+/** What the `caucus` command of a copy needs besides. */
+export const COMMAND_PACKAGES: readonly string[] = [
+  "server",
+  "http",
+  "etcd",
+  "client",
+  "cli-base",
+  "daemon",
+  "cli",
+];
 /** The folders that a package needs at run time. */
 const FOLDERS = ["dist/src", "dist/testing", "bin", "proto"];
 
@@ -44,7 +54,7 @@ export class PatchedBuild {
     return join(this.#packageFolder("sim"), "dist", "src", "run", "seed-worker.js");
   }
 
-  /** The `caucus` command of this copy, which needs http, client and cli. */
+  /** The `caucus` command of this copy, which needs `COMMAND_PACKAGES`. */
   get program(): string {
     return join(this.#packageFolder("cli"), "bin", "caucus.js");
   }

@@ -23,7 +23,7 @@ interface Locked {
 const UNUSED_OF_LIBRARY =
   /^(node_modules|tests?|__tests__|docs?|examples?|bench(marks?)?|coverage|\.[^/\\]+)$|\.(map|md|markdown|tsbuildinfo)$|(?<!\.d)\.[cm]?ts$/i;
 const LICENCE = /licen[cs]e|notice|copying/i;
-const UNUSED_OF_OURS = /\.map$|^\w+.(src|testing)$|^(?!base|raft|chitchat)\w+.dist.testing$/;
+const UNUSED_OF_OURS = /\.map$|^[\w-]+.(src|testing)$|^(?!base|raft|chitchat)[\w-]+.dist.testing$/;
 
 const { values } = parseArgs({
   options: { engines: { type: "boolean" }, target: { type: "string" } },

@@ -20,7 +20,7 @@ const READERS_OF_OWN_FILES =
   /\/(local\/(follow-log|json-lines|node-pid)|run-caucus|audit\/read-audit)\.ts$/;
 
 const readsUsersFiles = (path: string): boolean =>
-  /^packages\/(cli|security)\/src\//.test(path) &&
+  /^packages\/(cli|cli-base|daemon|migrate|security)\/src\//.test(path) &&
   !path.endsWith(".test.ts") &&
   !READERS_OF_OWN_FILES.test(path);
 
@@ -51,8 +51,8 @@ const BANS: readonly Ban[] = [
   },
   {
     words: /\bprocess\.env\b/g,
-    isBannedIn: (path) => !/^(packages\/(cli|base\/testing)|tools|e2e)\//.test(path),
-    reason: "only packages/cli reads the environment",
+    isBannedIn: (path) => !/^(packages\/(cli|cli-base|daemon|base\/testing)|tools|e2e)\//.test(path),
+    reason: "only the packages of the caucus command read the environment",
   },
   {
     // A second argument is an encoding. Strings are masked, so its name can't be matched.

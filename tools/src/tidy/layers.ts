@@ -26,7 +26,8 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
     "http",
     "index.ts registry-link.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts relay auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",
   ],
-  ["cli", "commands launch daemon options framework"],
+  ["cli", "commands launch"],
+  ["migrate", "etcd consul formats"],
 ]);
 
 /** Imports run one way between the folders of a package. */

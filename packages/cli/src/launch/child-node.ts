@@ -1,11 +1,9 @@
 /** A node that a program runs as its child. It keeps its addresses and its data through restarts. */
 import { CaucusError, parseAddress } from "@caucus/base";
+import { EXIT_CODES, optionName, withoutOwnVariables } from "@caucus/cli-base/internal";
+import { accessOptions } from "@caucus/cli-base/internal/client";
 import { type Client, createClient } from "@caucus/client";
-import { accessOptions } from "../framework/access/access-options.ts";
-import { EXIT_CODES } from "../framework/command/exit-codes.ts";
-import { optionName } from "../framework/command/option-schema.ts";
-import { withoutOwnVariables } from "../framework/config/read-environment.ts";
-import type { NodeFlags } from "../options/node-schema.ts";
+import type { NodeFlags } from "@caucus/daemon/internal/options";
 import type { Refused } from "./resolve-options.ts";
 import { type NodeExit, type SpawnedNode, spawnNode } from "./spawn-node.ts";
 import { type WaitOptions, waitFor, whyNotForwarding, whyNotReady } from "./waiting.ts";

@@ -1,9 +1,14 @@
 /** Reads a program's options by the rules of `caucus node`. It is loaded by the first start, not by the import. */
 import { CaucusError } from "@caucus/base";
-import { nearestName } from "../framework/command/nearest-name.ts";
-import { type AnySchema, isList, namesOf, optionName } from "../framework/command/option-schema.ts";
-import { parseValue } from "../framework/command/parse-value.ts";
-import { NODE_SCHEMA } from "../options/node-schema.ts";
+import {
+  type AnySchema,
+  isList,
+  namesOf,
+  nearestName,
+  optionName,
+  parseValue,
+} from "@caucus/cli-base/internal";
+import { NODE_SCHEMA } from "@caucus/daemon/internal/options";
 
 const SCHEMA = NODE_SCHEMA as AnySchema;
 const FIELDS = namesOf(SCHEMA);

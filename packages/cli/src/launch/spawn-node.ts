@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import type { Environment } from "../framework/config/read-environment.ts";
+import type { Environment } from "@caucus/cli-base/internal";
 import { MAIN_PATH } from "../main-path.ts";
 
 export interface SpawnOptions {

@@ -3,13 +3,16 @@ import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { CaucusError, printable } from "@caucus/base";
 import { otherThanText, SIGNATURE_BYTES } from "@caucus/base/internal";
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  ExitError,
+  print,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { StoredAuditHead } from "@caucus/client";
 import { lastAuditLine, verifyAudit } from "@caucus/security";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { print } from "../client/output.ts";
 
 interface VerifyFlags extends ClientFlags {
   readonly id: number | undefined;

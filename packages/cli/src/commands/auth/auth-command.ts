@@ -1,13 +1,16 @@
 /** `caucus auth`: who may do what in a secured cluster. */
 
 import { printable } from "@caucus/base";
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  ExitError,
+  print,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { AccessQuestion } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { dateText, namesText } from "./auth-text.ts";
 import { QUOTA_COMMAND } from "./quota-commands.ts";
 import { ROLE_COMMAND } from "./role-commands.ts";

@@ -1,7 +1,6 @@
 /** Reads lines of NAME:PASSWORD. No message quotes a line: it may be all password. */
 import { printable } from "@caucus/base";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { jsonOf } from "../../framework/json-text.ts";
+import { ExitError, jsonOf } from "@caucus/cli-base/internal";
 
 export interface PasswordLine {
   /** With `user:`. */

@@ -1,12 +1,10 @@
 /** `caucus auth user passwords`. No message quotes a line: it may be all password. */
 import { CaucusError, decodeText } from "@caucus/base";
-import type { ByteSource, CliCommand } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { readFailureText, readTextFile } from "../../framework/text-file.ts";
+import type { ByteSource, CliCommand } from "@caucus/cli-base/internal";
+import { ExitError, print, readFailureText, readTextFile } from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import { givenValue } from "../client/arguments.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
-import { print } from "../client/output.ts";
 import { passwordsIn } from "./password-lines.ts";
 
 export const PASSWORDS_COMMAND: CliCommand = defineChange<ClientFlags>({

@@ -3,19 +3,25 @@ import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from "node
 import { dirname, resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
 import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  ExitError,
+  jsonText,
+  makeDirectory,
+  print,
+  tableText,
+} from "@caucus/cli-base/internal";
+import {
+  CLIENT_SCHEMA,
+  type ClientFlags,
+  clientOf,
   missingProfile,
   PROFILE_FIELDS,
   profileDirectory,
   profilePath,
   readProfile,
-} from "../../framework/access/profiles.ts";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { makeDirectory } from "../../framework/make-directory.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { jsonText, print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
+} from "@caucus/cli-base/internal/client";
 
 const NAME = { name: "NAME", doc: "The name of the profile." } as const;
 

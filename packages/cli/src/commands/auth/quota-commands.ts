@@ -1,14 +1,17 @@
 /** `caucus auth quota set|list|delete`. */
 
+import type { CommandContext } from "@caucus/cli-base/internal";
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  ExitError,
+  print,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { QuotaLimits, QuotaView } from "@caucus/client";
-import type { CommandContext } from "../../framework/command/command.ts";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { limitOption } from "./auth-text.ts";
 
 const PREFIX = { name: "PREFIX", doc: "The quota counts the keys that begin with this." } as const;

@@ -1,14 +1,17 @@
 /** `caucus auth role set|list|delete`. */
 
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  ExitError,
+  optionName,
+  print,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { GrantView, RoleContent, RoleView } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { optionName } from "../../framework/command/option-schema.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { limitOption, namesIn } from "./auth-text.ts";
 
 const NAME = { name: "NAME", doc: "The name of the role." } as const;

@@ -1,8 +1,10 @@
-import { accessOptions } from "../../framework/access/access-options.ts";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { CLIENT_SCHEMA, type ClientFlags } from "../client/client-schema.ts";
-import { print } from "../client/output.ts";
-import { askNodes } from "../secret/ask-nodes.ts";
+import { type CliCommand, defineCommand, print } from "@caucus/cli-base/internal";
+import {
+  accessOptions,
+  askNodes,
+  CLIENT_SCHEMA,
+  type ClientFlags,
+} from "@caucus/cli-base/internal/client";
 
 interface SettingsFlags extends ClientFlags {
   readonly etcdUsers: "on" | "off" | "unchanged";

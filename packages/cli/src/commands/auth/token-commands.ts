@@ -1,12 +1,15 @@
 /** `caucus auth token create|list|revoke`. */
 
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  ExitError,
+  print,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { UNITS_MS } from "../locks/lease-arguments.ts";
 import { dateText, namesIn, namesText } from "./auth-text.ts";
 

@@ -1,11 +1,14 @@
 /** `caucus auth user set|passwords|list|delete`. */
 
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  print,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { namesIn, namesText } from "./auth-text.ts";
 import { PASSWORDS_COMMAND } from "./passwords-command.ts";
 

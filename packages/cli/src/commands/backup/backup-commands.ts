@@ -1,21 +1,27 @@
 /** `caucus backup`, and its `verify`, `show` and `status`. */
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { CaucusError } from "@caucus/base";
+import {
+  type ByteSink,
+  type CliCommand,
+  controlProblem,
+  createProgressBar,
+  defineCommand,
+  ExitError,
+  editDistance,
+  isDiskFull,
+  print,
+  tableText,
+  withProgress,
+  withTemporaryFolder,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { bytesOf, bytesWithProgress, interruptible } from "@caucus/cli-base/internal/process";
 import type { BackupOptions, Client } from "@caucus/client";
 import { type BackupSummary, readBackup, readManifest, restoreBackup } from "@caucus/node";
 import { copyBackup, saveBackup } from "@caucus/node/internal";
-import { type ByteSink, type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { ExitError, isDiskFull } from "../../framework/command/exit-codes.ts";
-import { editDistance } from "../../framework/command/nearest-name.ts";
-import { controlProblem } from "../../framework/command/parse-value.ts";
-import { createProgressBar, withProgress } from "../../framework/progress-bar.ts";
-import { withTemporaryFolder } from "../../framework/temporary-folder.ts";
 import { dateText } from "../auth/auth-text.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { manifestText, summaryText } from "./backup-text.ts";
-import { bytesOf, bytesWithProgress, interruptible } from "./interruptible.ts";
 
 export const BACKUP_FILE = {
   name: "FILE",

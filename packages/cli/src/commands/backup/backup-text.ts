@@ -1,6 +1,5 @@
+import { tableText, timeText } from "@caucus/cli-base/internal";
 import type { BackupManifest, BackupSummary } from "@caucus/node";
-import { timeText } from "../../framework/command/given-time.ts";
-import { tableText } from "../client/table-text.ts";
 
 function manifestRows(manifest: BackupManifest): string[][] {
   const { cluster, completeUntilMs, createdAtMs, isLocal, label, revision, stateLevel, version } =

@@ -2,12 +2,16 @@
 import { connect } from "node:net";
 import { resolve } from "node:path";
 import { parseAddress, printable } from "@caucus/base";
+import {
+  type CliCommand,
+  defineCommand,
+  directoryFailed,
+  ExitError,
+  newClusterText,
+} from "@caucus/cli-base/internal";
+import { bytesOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
 import { type Member, recoverCluster, type Survivor } from "@caucus/node";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
 import { dateText } from "../auth/auth-text.ts";
-import { directoryFailed, newClusterText } from "./first-node-schema.ts";
-import { bytesOf, firstLine, interruptible } from "./interruptible.ts";
 import { REVOKE_TOKENS } from "./restore-command.ts";
 
 const CONSENT = "acknowledged writes may be lost";

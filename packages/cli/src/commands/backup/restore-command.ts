@@ -1,18 +1,18 @@
 import { resolve } from "node:path";
-import { restoreBackup } from "@caucus/node";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { tuneCollector } from "../../framework/garbage-collector.ts";
-import { CLIENT_SCHEMA } from "../client/client-schema.ts";
-import { print } from "../client/output.ts";
-import { BACKUP_FILE } from "./backup-commands.ts";
-import { summaryText } from "./backup-text.ts";
 import {
+  type CliCommand,
+  defineCommand,
   directoryFailed,
   FIRST_NODE_SCHEMA,
   type FirstNodeFlags,
   newClusterText,
-} from "./first-node-schema.ts";
-import { bytesWithProgress, interruptible } from "./interruptible.ts";
+  print,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
+import { bytesWithProgress, interruptible, tuneCollector } from "@caucus/cli-base/internal/process";
+import { restoreBackup } from "@caucus/node";
+import { BACKUP_FILE } from "./backup-commands.ts";
+import { summaryText } from "./backup-text.ts";
 
 interface RestoreFlags extends FirstNodeFlags {
   readonly dataDir: string;

@@ -1,14 +1,15 @@
 /** The lock under which a command changes something: `caucus lock` sets it for its program. */
 import { CaucusError } from "@caucus/base";
-import type { WriteOptions } from "@caucus/client";
+import type { OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandOptions,
   defineCommand,
-} from "../../framework/command/command.ts";
-import { ExitError, exitNameOf } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
-import { type ClientFlags, clientOf } from "./client-schema.ts";
+  ExitError,
+  exitNameOf,
+} from "@caucus/cli-base/internal";
+import { type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import type { WriteOptions } from "@caucus/client";
 
 export interface FenceFlags {
   readonly lock: string | undefined;

@@ -1,10 +1,8 @@
 /** Wherever a command takes a revision, it takes a time. */
 import { CaucusError } from "@caucus/base";
+import type { CommandContext, RevisionOption } from "@caucus/cli-base/internal";
+import { ExitError, parseTime, timeText } from "@caucus/cli-base/internal";
 import type { Client } from "@caucus/client";
-import type { CommandContext } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { parseTime, timeText } from "../../framework/command/given-time.ts";
-import type { RevisionOption } from "../../framework/command/option-schema.ts";
 
 /** A revision, or the text of a time. */
 export type GivenRevision = number | string;

@@ -1,6 +1,6 @@
 import { CaucusError } from "@caucus/base";
-import type { CommandContext } from "../../framework/command/command.ts";
-import { EXIT_CODES } from "../../framework/command/exit-codes.ts";
+import type { CommandContext } from "@caucus/cli-base/internal";
+import { EXIT_CODES } from "@caucus/cli-base/internal";
 
 /** The options of a call of the client that lasts until the user ends it. */
 export interface Lasting {
@@ -17,7 +17,7 @@ export async function untilStopped(
   work: (options: Lasting) => Promise<unknown>,
 ): Promise<"ok"> {
   // Load on demand: most commands of `caucus kv` end by themselves.
-  const { watchStopSignals } = await import("../../framework/stop-signal.ts");
+  const { watchStopSignals } = await import("@caucus/cli-base/internal/process");
   const stopping = new AbortController();
   const stop = watchStopSignals({ again: () => process.exit(EXIT_CODES.interrupted.code) });
   void stop.requested.then(() => stopping.abort());

@@ -3,18 +3,18 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, printable } from "@caucus/base";
-import type { Client, ClusterView, MembershipReceipt } from "@caucus/client";
+import type { OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
+  createProgressBar,
   defineCommand,
-} from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
-import { createProgressBar } from "../../framework/progress-bar.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+  defineCommandGroup,
+  jsonText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import type { Client, ClusterView, MembershipReceipt } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
-import { jsonText } from "../client/output.ts";
 import { LOCAL_COMMANDS } from "../local/local-commands.ts";
 import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
 import { POLICY_COMMAND } from "./policy-command.ts";

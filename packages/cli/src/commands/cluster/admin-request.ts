@@ -1,8 +1,9 @@
 /** Shared by the commands that manage the members of a cluster. */
+
+import type { OptionSchema } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, endpointAt } from "@caucus/cli-base/internal/client";
 import type { Client, ClusterView } from "@caucus/client";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
-import { CLIENT_SCHEMA, type ClientFlags, endpointAt } from "../client/client-schema.ts";
 import { viewsBehind } from "./node-reports.ts";
 
 /**

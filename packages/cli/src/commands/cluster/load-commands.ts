@@ -1,10 +1,8 @@
 /** `caucus top` and `caucus kv usage`. */
 import { printable } from "@caucus/base";
+import { type CliCommand, defineCommand, print, tableText } from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { ThrottleView, TopView, TrafficView, UsageView } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 
 interface RowFlags extends ClientFlags {
   readonly depth: number;

@@ -1,8 +1,6 @@
+import { type CliCommand, defineCommand, jsonText, tableText } from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { KnownMember } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { jsonText } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 
 /** `caucus members`: lists all nodes that the responding node knows of. */
 export const MEMBERS_COMMAND: CliCommand = defineCommand<ClientFlags>({

@@ -1,6 +1,6 @@
 import { CaucusError } from "@caucus/base";
+import { ExitError, exitNameOf } from "@caucus/cli-base/internal";
 import type { Client, ClusterView, MemberView } from "@caucus/client";
-import { ExitError, exitNameOf } from "../../framework/command/exit-codes.ts";
 
 /** The answer of a member of the cluster, or of a non-member at one of the given endpoints. */
 export interface NodeReport {

@@ -1,9 +1,9 @@
 import { printable } from "@caucus/base";
+import type { CliCommand } from "@caucus/cli-base/internal";
+import { jsonText } from "@caucus/cli-base/internal";
+import { type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { ClusterView, MembershipPolicy } from "@caucus/client";
-import type { CliCommand } from "../../framework/command/command.ts";
-import { type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
-import { jsonText } from "../client/output.ts";
 import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
 
 interface PolicyFlags extends ClientFlags {

@@ -1,15 +1,20 @@
 /** `caucus status`: shows the cluster as its nodes see it. */
-import type { Client, ClusterView } from "@caucus/client";
+
+import type { ExitName, OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
-} from "../../framework/command/command.ts";
-import type { ExitName } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf, endpointAt } from "../client/client-schema.ts";
-import { jsonText } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
+  jsonText,
+  tableText,
+} from "@caucus/cli-base/internal";
+import {
+  CLIENT_SCHEMA,
+  type ClientFlags,
+  clientOf,
+  endpointAt,
+} from "@caucus/cli-base/internal/client";
+import type { Client, ClusterView } from "@caucus/client";
 import { bestView, type NodeReport, noAnswer, reportOf, viewsBehind } from "./node-reports.ts";
 
 /** Here the timeout applies to each node, so its default is lower than in other commands. */

@@ -1,16 +1,16 @@
 /** `caucus throttle set|list|delete`. */
 import { printable } from "@caucus/base";
-import type { ThrottleView } from "@caucus/client";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
-} from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+  defineCommandGroup,
+  print,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import type { ThrottleView } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 
 const CALLER = { name: "CALLER", doc: "As caucus top shows it." } as const;
 

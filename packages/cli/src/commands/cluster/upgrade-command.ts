@@ -1,9 +1,12 @@
 import { printable } from "@caucus/base";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { jsonText } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  jsonText,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 
 const STATUS: CliCommand = defineCommand<ClientFlags>({
   name: "cluster upgrade status",

@@ -1,20 +1,22 @@
 /** `caucus demo`: a cluster of three processes in one terminal. None of them outlives the demo. */
 import { join, resolve } from "node:path";
 import type { LogLevel } from "@caucus/base";
+import type { OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
-} from "../../framework/command/command.ts";
-import { EXIT_CODES, ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
-import { withoutOwnVariables } from "../../framework/config/read-environment.ts";
-import { watchStopSignals } from "../../framework/stop-signal.ts";
+  EXIT_CODES,
+  ExitError,
+  type ExitName,
+  withoutOwnVariables,
+} from "@caucus/cli-base/internal";
+import { clientOf } from "@caucus/cli-base/internal/client";
+import { watchStopSignals } from "@caucus/cli-base/internal/process";
+import { LOG_SCHEMA } from "@caucus/daemon/internal/options";
 import { ScratchFolder } from "../../launch/scratch-folder.ts";
 import { describeExit, type NodeExit, spawnNode } from "../../launch/spawn-node.ts";
 import { waitFor, whyNotReady } from "../../launch/waiting.ts";
-import { LOG_SCHEMA } from "../../options/node-schema.ts";
-import { clientOf } from "../client/client-schema.ts";
 import { type DemoChild, reviveOnSignal } from "./demo-child.ts";
 import { createDemoOutput, type DemoOutput, welcomeText } from "./demo-output.ts";
 import {

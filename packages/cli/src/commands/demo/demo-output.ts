@@ -1,5 +1,5 @@
 /** The output of the demo: its own lines, and the log lines of its nodes. */
-import { createLinePrinter, type TextSink, wantsColour } from "../../framework/console-logger.ts";
+import { createLinePrinter, type TextSink, wantsColour } from "@caucus/cli-base/internal/logger";
 import { HOST } from "./demo-ports.ts";
 import type { DemoFiles } from "./demo-security.ts";
 

@@ -1,9 +1,9 @@
 /** The ports of the nodes of `caucus demo`. */
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
-import { checkPorts, whyNotListen } from "../../framework/port-check.ts";
+import type { OptionSchema } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base/internal";
+import { checkPorts, whyNotListen } from "@caucus/cli-base/internal/process";
 
 /** How many nodes the demo runs. */
 export const DEMO_NODES = 3;

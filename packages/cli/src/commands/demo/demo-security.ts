@@ -2,9 +2,8 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { makeDirectory, readSmallFile } from "@caucus/cli-base/internal";
 import type { Client } from "@caucus/client";
-import { makeDirectory } from "../../framework/make-directory.ts";
-import { readSmallFile } from "../../framework/secret-source.ts";
 
 const TOKEN_TTL_MS = 7 * 86_400_000;
 const PRIVATE = { mode: 0o600 } as const;

@@ -1,8 +1,12 @@
 /** Lists the stored records of Consul's ACLs that may not mean what their authors think. */
+
+import {
+  accessOptions,
+  askNode,
+  type ClientFlags,
+  endpointAt,
+} from "@caucus/cli-base/internal/client";
 import type { AclMistake } from "@caucus/consul/internal";
-import { accessOptions } from "../../framework/access/access-options.ts";
-import { type ClientFlags, endpointAt } from "../client/client-schema.ts";
-import { askNode } from "../secret/ask-nodes.ts";
 import { type Finding, findingsOf, ok, warning } from "./finding.ts";
 import type { Survey } from "./survey.ts";
 

@@ -1,8 +1,8 @@
 /** Judges the agents among the given endpoints. The survey misses them, since they pass its requests on. */
+
+import type { ClientFlags } from "@caucus/cli-base/internal/client";
+import { accessOptions, askNode } from "@caucus/cli-base/internal/client";
 import { createClient } from "@caucus/client";
-import { accessOptions } from "../../framework/access/access-options.ts";
-import type { ClientFlags } from "../client/client-schema.ts";
-import { askNode } from "../secret/ask-nodes.ts";
 import { type Finding, findingsOf, ok, problem, type Verdict, warning } from "./finding.ts";
 import { Scrape } from "./survey.ts";
 import { checkTables } from "./table-checks.ts";

@@ -3,6 +3,13 @@ import { readdir, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
+import { deniedDirectory, ExitError, systemCode } from "@caucus/cli-base/internal";
+import {
+  engineWarnings,
+  MEMBER_FILES,
+  openFilesMax,
+  runtimeWarnings,
+} from "@caucus/daemon/internal/machine";
 import {
   examineSpace,
   examineStorage,
@@ -11,10 +18,6 @@ import {
   refuseStrayFiles,
   timeFsync,
 } from "@caucus/node";
-import { engineWarnings, runtimeWarnings } from "../../daemon/engine-warnings.ts";
-import { MEMBER_FILES, openFilesMax } from "../../daemon/open-files.ts";
-import { ExitError, systemCode } from "../../framework/command/exit-codes.ts";
-import { deniedDirectory } from "../../framework/denied-directory.ts";
 import { type Finding, findingsOf, ok, problem, type Verdict, warning } from "./finding.ts";
 import { judgeFsync, judgeOpenFiles, judgeSpace } from "./machine-rules.ts";
 

@@ -1,9 +1,7 @@
 import { resolve } from "node:path";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import type { Sources } from "../../framework/config/layers.ts";
-import type { ClientFlags } from "../client/client-schema.ts";
-import { print } from "../client/output.ts";
+import type { Sources } from "@caucus/cli-base/internal";
+import { type CliCommand, defineCommand, ExitError, print } from "@caucus/cli-base/internal";
+import type { ClientFlags } from "@caucus/cli-base/internal/client";
 import { STATUS_SCHEMA } from "../cluster/status-command.ts";
 import { judgeAcls } from "./acl-checks.ts";
 import { judgeAgents, MEMBERS_UNCHECKED } from "./agent-checks.ts";

@@ -1,5 +1,5 @@
 /** What can be said about one running node. A check says nothing if the node lacks its metrics. */
-import { runtimeWarnings } from "../../daemon/engine-warnings.ts";
+import { runtimeWarnings } from "@caucus/daemon/internal/machine";
 import { durationText, ok, problem, type Verdict, warning } from "./finding.ts";
 import { FASTER_DISK, judgeFsync, judgeOpenFiles, judgeSpace } from "./machine-rules.ts";
 import type { Survey, SurveyedNode } from "./survey.ts";

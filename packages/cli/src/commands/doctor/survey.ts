@@ -2,16 +2,20 @@
 import type { FromSchema, listRefusalsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import {
+  accessOptions,
+  askNode,
+  type ClientFlags,
+  endpointAt,
+  type NodeRequest,
+} from "@caucus/cli-base/internal/client";
+import {
   type Client,
   type ClusterView,
   createClient,
   type MemberView,
   type NodeReadiness,
 } from "@caucus/client";
-import { accessOptions } from "../../framework/access/access-options.ts";
-import { type ClientFlags, endpointAt } from "../client/client-schema.ts";
 import { bestView, type NodeReport, noAnswer, reportOf } from "../cluster/node-reports.ts";
-import { askNode, type NodeRequest } from "../secret/ask-nodes.ts";
 
 type Refusals = FromSchema<(typeof listRefusalsSchema.response)[200]>;
 

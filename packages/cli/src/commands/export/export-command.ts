@@ -3,16 +3,18 @@ import {
   type ByteSink,
   type CliCommand,
   type CommandContext,
+  createProgressBar,
   defineCommand,
-} from "../../framework/command/command.ts";
-import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
-import { createProgressBar } from "../../framework/progress-bar.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+  ExitError,
+  isDiskFull,
+  keysText,
+  systemCode,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { lineOf } from "@caucus/migrate/internal";
 import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
-import { keysText } from "../client/output.ts";
 import { BACKUP_OPTION, withKeySource } from "../undo/backup-option.ts";
 import { type KeySource, lastingOf, type Selection } from "../undo/key-source.ts";
-import { lineOf } from "./key-lines.ts";
 
 interface ExportFlags extends ClientFlags {
   readonly prefix: string | undefined;

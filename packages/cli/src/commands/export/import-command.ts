@@ -6,19 +6,41 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { CaucusError, printable } from "@caucus/base";
 import { isOfBolt, SIGNATURE_BYTES } from "@caucus/base/internal";
-import type { Client } from "@caucus/client";
+import type { Sources } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
+  createProgressBar,
   defineCommand,
-} from "../../framework/command/command.ts";
-import { ExitError, exitNameOf, systemCode } from "../../framework/command/exit-codes.ts";
-import { optionName } from "../../framework/command/option-schema.ts";
-import type { Sources } from "../../framework/config/layers.ts";
-import { createProgressBar, type ProgressBar } from "../../framework/progress-bar.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+  ExitError,
+  exitNameOf,
+  keysText,
+  optionName,
+  type ProgressBar,
+  print,
+  printLines,
+  shownValue,
+  systemCode,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import type { Client } from "@caucus/client";
+import {
+  AS_PRINTED,
+  checkedKeys,
+  FORMATS,
+  type Format,
+  FROM_CONSUL_SCHEMA,
+  FROM_ETCD_SCHEMA,
+  type FromConsulFlags,
+  type FromEtcdFlags,
+  type ImportedKey,
+  type Input,
+  isEncodedText,
+  readInput,
+  TARGET_SCHEMA,
+  type TargetFlags,
+} from "@caucus/migrate/internal";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
-import { keysText, print, printLines, shownValue } from "../client/output.ts";
 import { clusterSource } from "../undo/key-source.ts";
 import {
   applyReview,
@@ -26,8 +48,6 @@ import {
   confirmKept,
   KubernetesWrites,
 } from "../undo/kubernetes-guard.ts";
-import { FORMATS, type Format, type Input, readInput } from "./import-formats.ts";
-import { checkedKeys, type ImportedKey } from "./imported-keys.ts";
 import { KubernetesRoots } from "./into-kubernetes.ts";
 import {
   BATCH_KEYS_MAX,
@@ -38,15 +58,6 @@ import {
   probeBatch,
   writeBatch,
 } from "./key-batches.ts";
-import {
-  FROM_CONSUL_SCHEMA,
-  FROM_ETCD_SCHEMA,
-  type FromConsulFlags,
-  type FromEtcdFlags,
-  TARGET_SCHEMA,
-  type TargetFlags,
-} from "./moving/moving-schema.ts";
-import { AS_PRINTED, isEncodedText } from "./store-dumps.ts";
 
 interface ImportFlags extends ClientFlags, FenceFlags, FromEtcdFlags, FromConsulFlags, TargetFlags {
   readonly format: Format | "auto";
@@ -115,11 +126,18 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     const isSnapshot = file !== undefined && (await isOfEtcd(file, sources));
     refuseOtherForms(flags, file, sources, isSnapshot);
     if (isSnapshot)
-      return (await import("./moving/from-etcd-file.ts")).importEtcdFile(file, flags, context);
+      return (await import("@caucus/migrate/internal/from-etcd-file")).importEtcdFile(
+        file,
+        flags,
+        context,
+      );
     if (flags.fromConsul !== undefined)
-      return (await import("./moving/from-consul.ts")).importFromConsul(flags, context);
+      return (await import("@caucus/migrate/internal/from-consul")).importFromConsul(
+        flags,
+        context,
+      );
     if (file === undefined)
-      return (await import("./moving/from-etcd.ts")).importFromEtcd(flags, context);
+      return (await import("@caucus/migrate/internal/from-etcd")).importFromEtcd(flags, context);
     const lock = fenceOf(flags);
     const bar = createProgressBar({ sink: context.stderr });
     try {

@@ -1,10 +1,10 @@
 /** An import into the keys of a Kubernetes takes the same care as a revert. Into an empty prefix, it needs none. */
 import { CaucusError } from "@caucus/base";
+import { ExitError } from "@caucus/cli-base/internal";
 import type { Client } from "@caucus/client";
-import { ExitError } from "../../framework/command/exit-codes.ts";
+import type { ImportedKey } from "@caucus/migrate/internal";
 import { STOP_CONTROLLERS } from "../undo/kubernetes-guard.ts";
 import { kubernetesRootOf } from "../undo/kubernetes-object.ts";
-import type { ImportedKey } from "./imported-keys.ts";
 
 /** Remembers which prefixes of Kubernetes had keys before the import wrote to them. */
 export class KubernetesRoots {

@@ -1,12 +1,19 @@
 /** The commands of `caucus kv` that concern changes: those to come, and those that are still kept. */
 import { CaucusError, printable } from "@caucus/base";
+import type { IntegerOption } from "@caucus/cli-base/internal";
+import {
+  type CliCommand,
+  defineCommand,
+  ExitError,
+  parseValue,
+  print,
+  printLines,
+  shownValue,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { Change, Client } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import type { IntegerOption } from "../../framework/command/option-schema.ts";
-import { parseValue } from "../../framework/command/parse-value.ts";
 import { KEY } from "../client/arguments.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
 import {
   type GivenRevision,
@@ -14,8 +21,6 @@ import {
   resolveRevision,
   revisionOption,
 } from "../client/given-revision.ts";
-import { print, printLines, shownValue } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { reporter, untilStopped } from "../client/until-stopped.ts";
 
 const LINES =

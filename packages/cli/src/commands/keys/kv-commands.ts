@@ -1,16 +1,20 @@
 /** `caucus kv`: reads and writes keys from a shell. Values can be arbitrary bytes. */
 
 import { apiJson, printable } from "@caucus/base";
+import type { ExitName, OptionSchema } from "@caucus/cli-base/internal";
+import {
+  bytesOf,
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  jsonText,
+  shownValue,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ListEntry } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import type { ExitName } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
 import { KEY, missingKey } from "../client/arguments.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
-import { bytesOf, jsonText, shownValue } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { USAGE } from "../cluster/load-commands.ts";
 import { CHANGES, DIFF } from "../undo/past-commands.ts";
 import { REVERT } from "../undo/revert-command.ts";

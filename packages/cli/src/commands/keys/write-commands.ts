@@ -3,6 +3,17 @@
 import { existsSync } from "node:fs";
 import type { WriteBody } from "@caucus/api";
 import { CaucusError, decodeText, printable } from "@caucus/base";
+import type { OptionSchema } from "@caucus/cli-base/internal";
+import {
+  type CliCommand,
+  defineCommand,
+  ExitError,
+  type ExitName,
+  jsonText,
+  print,
+  shownValue,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type {
   BranchResult,
   Keys,
@@ -11,13 +22,8 @@ import type {
   WriteOptions,
   WriteReceipt,
 } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
 import { givenValue, KEY, missingKey } from "../client/arguments.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
-import { jsonText, print, shownValue } from "../client/output.ts";
 import { ttlArgument, withLease } from "../locks/lease-arguments.ts";
 import { type DeletedKeys, deleteInPieces } from "./delete-in-pieces.ts";
 

@@ -1,8 +1,8 @@
 /** The nodes of a configuration directory, and their files. */
 import { constants, openSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { ExitError, systemCode } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import type { OptionSchema } from "@caucus/cli-base/internal";
+import { ExitError, systemCode } from "@caucus/cli-base/internal";
 
 /** The flags that all commands for local nodes share. */
 export interface DirectoryFlags {

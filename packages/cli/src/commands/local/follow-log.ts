@@ -1,7 +1,7 @@
 import { open, stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { terminalText } from "@caucus/base/internal";
-import type { ByteSink } from "../../framework/command/command.ts";
+import type { ByteSink } from "@caucus/cli-base/internal";
 
 const POLL_MS = 200;
 const CHUNK_BYTES = 64 * 1_024;

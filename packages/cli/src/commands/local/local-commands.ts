@@ -7,11 +7,11 @@ import {
   type CliCommand,
   type CommandContext,
   defineCommand,
-} from "../../framework/command/command.ts";
-import { EXIT_CODES } from "../../framework/command/exit-codes.ts";
-import { watchStopSignals } from "../../framework/stop-signal.ts";
+  EXIT_CODES,
+  jsonText,
+} from "@caucus/cli-base/internal";
+import { watchStopSignals } from "@caucus/cli-base/internal/process";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
-import { jsonText } from "../client/output.ts";
 import { cleanData, cleanLogs } from "./clean-files.ts";
 import {
   DIRECTORY_SCHEMA,

@@ -1,15 +1,22 @@
 import { CaucusError } from "@caucus/base";
+import type { AnySchema } from "@caucus/cli-base/internal";
+import {
+  type Environment,
+  ExitError,
+  mergeLayers,
+  readEnvironment,
+  secretSourceOf,
+  unwrap,
+} from "@caucus/cli-base/internal";
+import { clientOf } from "@caucus/cli-base/internal/client";
+import { readConfigLayer, readConfigText } from "@caucus/cli-base/internal/config-file";
 import type { Client } from "@caucus/client";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import type { AnySchema } from "../../framework/command/option-schema.ts";
-import { readConfigLayer, readConfigText } from "../../framework/config/config-file.ts";
-import { mergeLayers, unwrap } from "../../framework/config/layers.ts";
-import { type Environment, readEnvironment } from "../../framework/config/read-environment.ts";
-import { secretSourceOf } from "../../framework/secret-source.ts";
-import { resolveMemberSettings } from "../../options/member-settings.ts";
-import { NODE_SCHEMA, type NodeFlags } from "../../options/node-schema.ts";
-import type { Addresses } from "../../options/resolve-addresses.ts";
-import { clientOf } from "../client/client-schema.ts";
+import type { Addresses } from "@caucus/daemon/internal/options";
+import {
+  NODE_SCHEMA,
+  type NodeFlags,
+  resolveMemberSettings,
+} from "@caucus/daemon/internal/options";
 import type { LocalNode } from "./cluster-directory.ts";
 
 /** The settings of a node that other processes need. */

@@ -1,8 +1,8 @@
 import { CaucusError } from "@caucus/base";
-import type { CommandContext } from "../../framework/command/command.ts";
-import { ExitError, type ExitName, exitNameOf } from "../../framework/command/exit-codes.ts";
-import { terminalText } from "../../framework/command/terminal-text.ts";
-import { wantsColour } from "../../framework/console-logger.ts";
+import { terminalText } from "@caucus/base/internal";
+import type { CommandContext } from "@caucus/cli-base/internal";
+import { ExitError, type ExitName, exitNameOf } from "@caucus/cli-base/internal";
+import { wantsColour } from "@caucus/cli-base/internal/logger";
 import {
   type ClusterDirectory,
   type DirectoryFlags,

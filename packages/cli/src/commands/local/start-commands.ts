@@ -1,11 +1,16 @@
 /** `caucus cluster start`, `restart` and `stop`, for the nodes of a directory. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
-import type { ChoiceOption, OptionSchema } from "../../framework/command/option-schema.ts";
-import { createProgressBar, type ProgressBar } from "../../framework/progress-bar.ts";
-import { LOG_SCHEMA } from "../../options/node-schema.ts";
-import { jsonText } from "../client/output.ts";
+import type { ChoiceOption, OptionSchema } from "@caucus/cli-base/internal";
+import {
+  type CliCommand,
+  createProgressBar,
+  defineCommand,
+  ExitError,
+  type ExitName,
+  jsonText,
+  type ProgressBar,
+} from "@caucus/cli-base/internal";
+import { LOG_SCHEMA } from "@caucus/daemon/internal/options";
 import {
   type ClusterDirectory,
   DIRECTORY_SCHEMA,

@@ -2,10 +2,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { accessSync, closeSync, constants } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { EXIT_CODES, ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
-import { makeDirectory } from "../../framework/make-directory.ts";
-import { checkPorts } from "../../framework/port-check.ts";
-import type { ProgressBar } from "../../framework/progress-bar.ts";
+import type { ProgressBar } from "@caucus/cli-base/internal";
+import { EXIT_CODES, ExitError, type ExitName, makeDirectory } from "@caucus/cli-base/internal";
+import { checkPorts } from "@caucus/cli-base/internal/process";
 import { MAIN_PATH } from "../../main-path.ts";
 import type { ClusterDirectory, LocalNode } from "./cluster-directory.ts";
 import { openLog } from "./cluster-directory.ts";

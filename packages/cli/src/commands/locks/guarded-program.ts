@@ -3,9 +3,14 @@ import { once } from "node:events";
 import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import { ExitError, systemCode } from "../../framework/command/exit-codes.ts";
-import type { Environment } from "../../framework/config/read-environment.ts";
-import { killAfter, signalGroup, spawnWatched, type Watched } from "../../framework/watchdog.ts";
+import type { Environment } from "@caucus/cli-base/internal";
+import { ExitError, systemCode } from "@caucus/cli-base/internal";
+import {
+  killAfter,
+  signalGroup,
+  spawnWatched,
+  type Watched,
+} from "@caucus/cli-base/internal/process";
 
 /** How often the processes are looked for while they are being stopped, and the lease at other times. */
 const LOOK_EVERY_MS = 20;

@@ -1,11 +1,14 @@
 /** `caucus lease`: keys that are deleted when nobody renews their lease. */
 import { CaucusError, printable } from "@caucus/base";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  print,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { aborted, untilStopped } from "../client/until-stopped.ts";
 import { leaseArgument, mayBeHexadecimal, ttlArgument, withLease } from "./lease-arguments.ts";
 

@@ -1,5 +1,25 @@
 /** `caucus lock` and `caucus elect`: run a program while holding a lock, or show who holds it. */
 import { assert, printable } from "@caucus/base";
+import type { Environment, Sources } from "@caucus/cli-base/internal";
+import {
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+  type Exit,
+  ExitError,
+  type OptionSchema,
+  optionName,
+  print,
+  printLines,
+  shownValue,
+} from "@caucus/cli-base/internal";
+import {
+  accessVariables,
+  CLIENT_SCHEMA,
+  type ClientFlags,
+  clientOf,
+} from "@caucus/cli-base/internal/client";
+import { hasTerminal } from "@caucus/cli-base/internal/process";
 import {
   type Client,
   type HeldLock,
@@ -8,19 +28,6 @@ import {
   type LockOptions,
   TTL_RANGE,
 } from "@caucus/client";
-import { accessVariables } from "../../framework/access/access-layers.ts";
-import {
-  type CliCommand,
-  type CommandContext,
-  defineCommand,
-} from "../../framework/command/command.ts";
-import { type Exit, ExitError } from "../../framework/command/exit-codes.ts";
-import { type OptionSchema, optionName } from "../../framework/command/option-schema.ts";
-import type { Sources } from "../../framework/config/layers.ts";
-import type { Environment } from "../../framework/config/read-environment.ts";
-import { hasTerminal } from "../../framework/stop-signal.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { print, printLines, shownValue } from "../client/output.ts";
 import { aborted, reporter, untilStopped } from "../client/until-stopped.ts";
 import { ENDING_SIGNALS, GuardedProgram, OTHER_SIGNALS } from "./guarded-program.ts";
 

@@ -1,10 +1,8 @@
-import type { CliCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
+import type { CliCommand } from "@caucus/cli-base/internal";
+import { defineCommandGroup, ExitError, print } from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import { integerArgument } from "../client/arguments.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
-import { print } from "../client/output.ts";
 
 const OPEN = defineChange<ClientFlags>({
   name: "session open",

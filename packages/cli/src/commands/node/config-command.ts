@@ -3,26 +3,29 @@
  * options.
  */
 
+import type { ExitName, Sources } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
-} from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import type { ExitName } from "../../framework/command/exit-codes.ts";
-import {
+  defineCommandGroup,
+  describeSource,
+  jsonText,
   type OptionSchema,
   type OptionValue,
   optionName,
-} from "../../framework/command/option-schema.ts";
-import type { Sources } from "../../framework/config/layers.ts";
-import { describeSource } from "../../framework/config/layers.ts";
-import { resolveAgentSettings, resolveMemberSettings } from "../../options/member-settings.ts";
-import { planMemory } from "../../options/memory-plan.ts";
-import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "../../options/node-schema.ts";
-import { declaredServices, describeService } from "../../options/tables/declared-services.ts";
-import { jsonText } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
+  tableText,
+} from "@caucus/cli-base/internal";
+import {
+  declaredServices,
+  describeService,
+  NODE_GROUPS,
+  NODE_SCHEMA,
+  type NodeFlags,
+  planMemory,
+  resolveAgentSettings,
+  resolveMemberSettings,
+} from "@caucus/daemon/internal/options";
 import { referencePage } from "./reference-page.ts";
 
 interface ShowFlags extends NodeFlags {

@@ -1,13 +1,15 @@
 import type { LogLevelBody } from "@caucus/api";
 import { CaucusError, LOG_LEVELS } from "@caucus/base";
-import { accessOptions } from "../../framework/access/access-options.ts";
-import type { CliCommand } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { CLIENT_SCHEMA, type ClientFlags } from "../client/client-schema.ts";
+import type { CliCommand } from "@caucus/cli-base/internal";
+import { ExitError, print, tableText } from "@caucus/cli-base/internal";
+import {
+  accessOptions,
+  askNodes,
+  CLIENT_SCHEMA,
+  type ClientFlags,
+  type NodeRequest,
+} from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
-import { print } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
-import { askNodes, type NodeRequest } from "../secret/ask-nodes.ts";
 
 const ALLOWED = LOG_LEVELS.join(", ");
 

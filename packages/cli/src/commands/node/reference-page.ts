@@ -3,15 +3,17 @@ import {
   type AnySchema,
   allowedText,
   defaultText,
+  FURTHER_KEYS,
+  IMPLIED_KEYS,
   type OptionGroup,
   type OptionSpec,
   optionName,
-} from "../../framework/command/option-schema.ts";
-import { FURTHER_KEYS, IMPLIED_KEYS, REFUSED_KEYS } from "../../framework/config/toml-keys.ts";
+  REFUSED_KEYS,
+} from "@caucus/cli-base/internal";
 
 const HEAD = `# Configuration of a node
 
-<!-- Written by \`npm run fix\` from the schemas in packages/cli/src; changes here are lost. -->
+<!-- Written by \`npm run fix\` from the schemas in packages/daemon/src/options; changes here are lost. -->
 
 Set an option of \`caucus node\` with a flag, an environment variable or, with few exceptions, in a configuration
 file. The first of these that has a value counts:

@@ -2,15 +2,16 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { discardData, isDataDirectory } from "@caucus/node";
+import type { OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
-} from "../../framework/command/command.ts";
-import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
-import { deniedDirectory } from "../../framework/denied-directory.ts";
+  deniedDirectory,
+  ExitError,
+  type ExitName,
+} from "@caucus/cli-base/internal";
+import { discardData, isDataDirectory } from "@caucus/node";
 
 export interface RejoinFlags {
   readonly dataDir: string;

@@ -1,10 +1,13 @@
 import type { InvitationBody } from "@caucus/api";
-import { accessOptions } from "../../framework/access/access-options.ts";
-import type { CliCommand } from "../../framework/command/command.ts";
-import { CLIENT_SCHEMA, type ClientFlags } from "../client/client-schema.ts";
+import type { CliCommand } from "@caucus/cli-base/internal";
+import { jsonText } from "@caucus/cli-base/internal";
+import {
+  accessOptions,
+  askNodes,
+  CLIENT_SCHEMA,
+  type ClientFlags,
+} from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
-import { jsonText } from "../client/output.ts";
-import { askNodes } from "./ask-nodes.ts";
 
 export const INVITE_COMMAND: CliCommand = defineChange<
   ClientFlags & { readonly ttlMs: number | undefined }

@@ -1,11 +1,16 @@
 /** `caucus secret`: makes the secret of a cluster, and follows its rotation. */
 
+import type { Environment } from "@caucus/cli-base/internal";
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  ExitError,
+  readSecretRing,
+  SECRET_SCHEMA,
+  type SecretFlags,
+} from "@caucus/cli-base/internal";
 import { authorityBundle, authorityPin, createSecret, type SecretRing } from "@caucus/security";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import type { Environment } from "../../framework/config/read-environment.ts";
-import { readSecretRing, SECRET_SCHEMA, type SecretFlags } from "../../framework/secret-source.ts";
 import { SECRET_STATUS_COMMAND } from "./secret-status-command.ts";
 
 const CREATE_COMMAND: CliCommand = defineCommand<Record<never, never>>({

@@ -1,12 +1,13 @@
 import type { SecretsBody } from "@caucus/api";
 import { CaucusError, printable } from "@caucus/base";
+import { type CliCommand, defineCommand, jsonText, tableText } from "@caucus/cli-base/internal";
+import {
+  accessOptions,
+  askNodes,
+  CLIENT_SCHEMA,
+  type ClientFlags,
+} from "@caucus/cli-base/internal/client";
 import { createClient } from "@caucus/client";
-import { accessOptions } from "../../framework/access/access-options.ts";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { CLIENT_SCHEMA, type ClientFlags } from "../client/client-schema.ts";
-import { jsonText } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
-import { askNodes } from "./ask-nodes.ts";
 import { type NodeSecrets, nextStep } from "./next-step.ts";
 
 interface Survey {

@@ -1,9 +1,9 @@
 /** The commands of `caucus service` that change the registry once. */
 import { existsSync } from "node:fs";
 import { CaucusError, printable } from "@caucus/base";
-import type { CliCommand } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import type { CliCommand } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
 import {
   FLAG,

@@ -1,7 +1,8 @@
 /** The flags that describe an instance. */
+
+import type { OptionSchema } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base/internal";
 import type { RegisterOptions } from "@caucus/client";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
 
 export const NAME = { name: "NAME", doc: "The name of the service." } as const;
 

@@ -1,11 +1,10 @@
 /** `caucus service run`: a program that is registered for as long as it lives. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, printable } from "@caucus/base";
+import type { CliCommand, CommandContext, Exit } from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { hasTerminal } from "@caucus/cli-base/internal/process";
 import type { Registration } from "@caucus/client";
-import type { CliCommand, CommandContext } from "../../framework/command/command.ts";
-import type { Exit } from "../../framework/command/exit-codes.ts";
-import { hasTerminal } from "../../framework/stop-signal.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
 import { reporter } from "../client/until-stopped.ts";
 import { ENDING_SIGNALS, GuardedProgram, OTHER_SIGNALS } from "../locks/guarded-program.ts";

@@ -1,11 +1,14 @@
 /** `caucus service`, and those of its commands that only read. */
 import { CaucusError, printable } from "@caucus/base";
+import {
+  type CliCommand,
+  defineCommand,
+  defineCommandGroup,
+  printLines,
+  tableText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ServiceInstance } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { defineCommandGroup } from "../../framework/command/command-group.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { printLines } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 import { untilStopped } from "../client/until-stopped.ts";
 import { CHANGE_COMMANDS } from "./change-commands.ts";
 import { FLAG, INTEGER, NAME, TAGS, TEXT } from "./instance-flags.ts";

@@ -1,10 +1,9 @@
 /** What `caucus service` prints. Names, tags and output are users' text, so all of it is made printable. */
 import { apiJson, formatAddress, printable } from "@caucus/base";
+import { terminalText } from "@caucus/base/internal";
+import type { CommandContext } from "@caucus/cli-base/internal";
+import { jsonText, tableText } from "@caucus/cli-base/internal";
 import type { ServiceEvent, ServiceInstance } from "@caucus/client";
-import type { CommandContext } from "../../framework/command/command.ts";
-import { terminalText } from "../../framework/command/terminal-text.ts";
-import { jsonText } from "../client/output.ts";
-import { tableText } from "../client/table-text.ts";
 
 const NOTE_CHARACTERS_MAX = 120;
 

@@ -1,6 +1,5 @@
+import type { CommandContext, PathOption } from "@caucus/cli-base/internal";
 import type { Client } from "@caucus/client";
-import type { CommandContext } from "../../framework/command/command.ts";
-import type { PathOption } from "../../framework/command/option-schema.ts";
 import { clusterSource, type KeySource, type Selection } from "./key-source.ts";
 
 export const BACKUP_OPTION: PathOption = {

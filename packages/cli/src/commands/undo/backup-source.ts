@@ -1,6 +1,13 @@
 /** A backup as a source of keys and their past. */
 import { isUtf8 } from "node:buffer";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import type { CommandContext } from "@caucus/cli-base/internal";
+import { ExitError, timeText, withTemporaryFolder } from "@caucus/cli-base/internal";
+import {
+  bytesWithProgress,
+  interruptible,
+  withLeastMemory,
+} from "@caucus/cli-base/internal/process";
 import type { ListEntry } from "@caucus/client";
 import {
   type BackupSummary,
@@ -18,12 +25,6 @@ import {
   runInPlace,
   withBackupState,
 } from "@caucus/node/internal";
-import type { CommandContext } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { timeText } from "../../framework/command/given-time.ts";
-import { withLeastMemory } from "../../framework/garbage-collector.ts";
-import { withTemporaryFolder } from "../../framework/temporary-folder.ts";
-import { bytesWithProgress, interruptible } from "../backup/interruptible.ts";
 import type { KeySource, Selection } from "./key-source.ts";
 
 /** Small pages are garbage before the collector moves them to its old generation. */

@@ -2,13 +2,16 @@
 import { readdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { CaucusError, printable } from "@caucus/base";
+import type { CommandContext } from "@caucus/cli-base/internal";
+import {
+  createProgressBar,
+  ExitError,
+  exitNameOf,
+  keysText,
+  timeText,
+} from "@caucus/cli-base/internal";
 import type { Client } from "@caucus/client";
-import type { CommandContext } from "../../framework/command/command.ts";
-import { ExitError, exitNameOf } from "../../framework/command/exit-codes.ts";
-import { timeText } from "../../framework/command/given-time.ts";
-import { createProgressBar } from "../../framework/progress-bar.ts";
 import { type GivenRevision, resolveRevision, revisionText } from "../client/given-revision.ts";
-import { keysText } from "../client/output.ts";
 import { withKeySource } from "./backup-option.ts";
 import { differences, keyText } from "./differences.ts";
 import {

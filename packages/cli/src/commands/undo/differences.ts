@@ -1,7 +1,7 @@
 /** Compares two states of a prefix. Both are sorted, so only a page of each is in memory. */
 import { printable } from "@caucus/base";
+import { shownValue } from "@caucus/cli-base/internal";
 import type { ListEntry } from "@caucus/client";
-import { shownValue } from "../client/output.ts";
 import type { Pages } from "./key-source.ts";
 
 export type KeyName = Pick<ListEntry, "key" | "keyEncoding">;

@@ -3,9 +3,8 @@
  * as soon as it sees that all owners are missing, also while they are only waiting to be written.
  */
 import { CaucusError, printable } from "@caucus/base";
-import type { CommandContext } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import type { FlagOption } from "../../framework/command/option-schema.ts";
+import type { CommandContext, FlagOption } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base/internal";
 import type { KeySource } from "./key-source.ts";
 import {
   type KubernetesObject,

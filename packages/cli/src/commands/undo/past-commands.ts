@@ -1,10 +1,15 @@
 /** `caucus kv changes` and `caucus kv diff`: what has happened below a prefix, and what has come of it. */
 import { printable } from "@caucus/base";
+import {
+  type CliCommand,
+  defineCommand,
+  ExitError,
+  keysText,
+  printLines,
+  timeText,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { RevisionChanges } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { ExitError } from "../../framework/command/exit-codes.ts";
-import { timeText } from "../../framework/command/given-time.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import {
   type GivenRevision,
   historyText,
@@ -12,7 +17,6 @@ import {
   revisionOption,
   revisionText,
 } from "../client/given-revision.ts";
-import { keysText, printLines } from "../client/output.ts";
 import { BACKUP_OPTION, withKeySource } from "./backup-option.ts";
 import { type Difference, differences, keyText, transitionText } from "./differences.ts";
 import { clusterSource, noKeyText, type Pages, type Selection } from "./key-source.ts";

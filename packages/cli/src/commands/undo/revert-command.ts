@@ -1,14 +1,20 @@
 /** `caucus kv revert`: plans, shows, asks, and then writes. */
 import { CaucusError, printable } from "@caucus/base";
+import {
+  type CliCommand,
+  createProgressBar,
+  defineCommand,
+  ExitError,
+  type ExitName,
+  exitNameOf,
+  keysText,
+  printLines,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { bytesOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
 import type { Transport } from "@caucus/client";
-import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
-import { ExitError, type ExitName, exitNameOf } from "../../framework/command/exit-codes.ts";
-import { createProgressBar } from "../../framework/progress-bar.ts";
-import { bytesOf, firstLine, interruptible } from "../backup/interruptible.ts";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
 import { revisionOption } from "../client/given-revision.ts";
-import { keysText, printLines } from "../client/output.ts";
 import { BACKUP_OPTION } from "./backup-option.ts";
 import { choosePlan, noPlanError, type PlanFlags, type Planning } from "./choose-plan.ts";
 import { batchesOf, executePlan, unmetSteps } from "./execute-plan.ts";

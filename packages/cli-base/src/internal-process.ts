@@ -1,0 +1,16 @@
+/** Signals, child processes and ports. They are apart, so that a short command does not load them. */
+
+export {
+  limitYoungGeneration,
+  tuneCollector,
+  withLeastMemory,
+} from "./process/garbage-collector.ts";
+export { bytesOf, bytesWithProgress, firstLine, interruptible } from "./process/interruptible.ts";
+export { checkPorts, type WantedPort, whyNotListen } from "./process/port-check.ts";
+export {
+  hasTerminal,
+  SAME_REQUEST_MS,
+  type StopSignal,
+  watchStopSignals,
+} from "./process/stop-signal.ts";
+export { killAfter, SHELL, signalGroup, spawnWatched, type Watched } from "./process/watchdog.ts";

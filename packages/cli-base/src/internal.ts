@@ -1,0 +1,89 @@
+/** What other packages of Caucus need from this one. It is not offered, and may change. */
+
+export {
+  type ByteSink,
+  type ByteSource,
+  type CliCommand,
+  type CommandContext,
+  type CommandOptions,
+  defineCommand,
+} from "./command/command.ts";
+export { commandNamed, defineCommandGroup } from "./command/command-group.ts";
+export { commandFirst, withSubcommands } from "./command/command-words.ts";
+export { completionCommand } from "./command/completion.ts";
+export {
+  EXIT_CODES,
+  type Exit,
+  ExitError,
+  type ExitName,
+  exitNameOf,
+  isDiskFull,
+  systemCode,
+} from "./command/exit-codes.ts";
+export { type CommandHelp, overviewText, usageText } from "./command/help-text.ts";
+export { editDistance, nearestName } from "./command/nearest-name.ts";
+export { deniedDirectory } from "./data-directory/denied-directory.ts";
+export {
+  directoryFailed,
+  FIRST_NODE_SCHEMA,
+  type FirstNodeFlags,
+  newClusterText,
+} from "./data-directory/first-node.ts";
+export { HELD_LEVELS } from "./data-directory/held-levels.ts";
+export { inodesText, withInodes } from "./data-directory/inodes.ts";
+export { isObject, jsonOf } from "./files/json-text.ts";
+export { makeDirectory } from "./files/make-directory.ts";
+export {
+  readSecretRing,
+  readSmallFile,
+  SECRET_SCHEMA,
+  type SecretFlags,
+  secretSourceOf,
+} from "./files/secret-source.ts";
+export { makeTemporaryFolder, withTemporaryFolder } from "./files/temporary-folder.ts";
+export { readFailureText, readTextFile } from "./files/text-file.ts";
+export { hasLostBytes } from "./options/given-text.ts";
+export { parseTime, timeText } from "./options/given-time.ts";
+export {
+  describeSource,
+  mergeLayers,
+  type SettingsResult,
+  type Sources,
+  unwrap,
+} from "./options/layers.ts";
+export { type ParseResult, type ParserOptions, parseOptions } from "./options/option-parser.ts";
+export {
+  type AnySchema,
+  allowedText,
+  type ChoiceOption,
+  declared,
+  defaultText,
+  type FlagOption,
+  type IntegerOption,
+  isList,
+  namesOf,
+  type OptionGroup,
+  type OptionSchema,
+  type OptionSpec,
+  type OptionValue,
+  optionName,
+  type PathOption,
+  type RevisionOption,
+  type TableKeys,
+  type TableListOption,
+} from "./options/option-schema.ts";
+export { controlProblem, parseValue } from "./options/parse-value.ts";
+export {
+  type Environment,
+  levelOfRustLog,
+  readEnvironment,
+  unknownVariables,
+  variableName,
+  variableNames,
+  withoutOwnVariables,
+} from "./options/read-environment.ts";
+export { FURTHER_KEYS, IMPLIED_KEYS, REFUSED_KEYS } from "./options/toml-keys.ts";
+export { bytesOf, jsonText, keysText, print, printLines, shownValue } from "./output/print.ts";
+export { createProgressBar, type ProgressBar, withProgress } from "./output/progress-bar.ts";
+export { tableText } from "./output/table-text.ts";
+export { guardedErrors, guardedOutput } from "./output/terminal-text.ts";

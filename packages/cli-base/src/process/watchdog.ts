@@ -1,0 +1,123 @@
+/** A shell ends a program that must not outlive this process, such as one whose lock nobody would renew. */
+import { type ChildProcess, type IOType, spawn } from "node:child_process";
+import { accessSync, constants, statSync } from "node:fs";
+import { resolve } from "node:path";
+import type { Environment } from "../options/read-environment.ts";
+
+export const HAS_GROUPS: boolean = process.platform !== "win32";
+
+export const SHELL = "/bin/sh";
+
+/**
+ * Its input names the process group of the program and, after a minus, that of the current timer. The
+ * input ends when this process does.
+ */
+const WATCHDOG = `group= timer=
+  while read -r line; do case $line in -*) timer=$line;; *) group=-$line;; esac; done
+  for each in $group $timer; do kill -s KILL -- "$each"; done`;
+
+/** The trap makes it wait for its `sleep`, which would otherwise stay as a zombie in a container. */
+const TIMER = 'trap exit TERM; sleep "$1" || exit; kill -s KILL -- "-$2"';
+
+/** The variables that a shell sets when it starts. */
+const OF_SHELL = ["IFS", "OLDPWD", "PS1", "PS2", "PS4", "PWD", "SHLVL"];
+
+export interface Watched {
+  /** Leads a process group of its own. */
+  readonly program: ChildProcess;
+  /** Kill it once the program has ended. Undefined on a system without a shell. */
+  readonly watchdog: ChildProcess | undefined;
+}
+
+/**
+ * This process may be killed before it learns the program's id. So the watchdog starts first, and the
+ * program begins as a shell that reports its own id, and only then replaces itself.
+ */
+export function spawnWatched(
+  [file = "", ...args]: readonly string[],
+  env: Environment,
+  stdio: readonly IOType[] = ["inherit", "inherit", "inherit"],
+): Watched {
+  const watchdog = startWatchdog();
+  if (watchdog !== undefined && canShellStart(file, env)) {
+    const script = `echo $$ >&3; ${OF_SHELL.map((name) => restore(name, env[name])).join("; ")}; exec "$@" 3>&-`;
+    const program = spawn(SHELL, ["-c", script, "caucus", file, ...args], {
+      env,
+      stdio: [...stdio, watchdog.stdin],
+      detached: true,
+    });
+    return { program, watchdog };
+  }
+  const program = spawn(file, args, { env, stdio: [...stdio], detached: HAS_GROUPS });
+  if (program.pid !== undefined) watchdog?.stdin?.write(`${program.pid}\n`);
+  return { program, watchdog };
+}
+
+/**
+ * Kills the program's group after this time, even if this process is stopped or hangs until then.
+ * Returns the function that calls that off.
+ */
+export function killAfter({ program, watchdog }: Watched, durationMs: number): () => void {
+  if (watchdog === undefined || program.pid === undefined) return () => {};
+  const seconds = (durationMs / 1_000).toFixed(3);
+  const timer = spawn(SHELL, ["-c", TIMER, "caucus", seconds, `${program.pid}`], {
+    stdio: "ignore",
+    detached: true,
+  });
+  timer.on("error", () => {}).unref();
+  const { pid } = timer;
+  if (pid === undefined) return () => {};
+  watchdog.stdin?.write(`-${pid}\n`);
+  return () => {
+    if (timer.exitCode === null && timer.signalCode === null) signalGroup(pid, "SIGTERM");
+  };
+}
+
+/** Returns false if no process of the group is left. Signal 0 only asks that. */
+export function signalGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(HAS_GROUPS ? -leader : leader, signal);
+  } catch {
+    return false;
+  }
+}
+
+function startWatchdog(): ChildProcess | undefined {
+  if (!HAS_GROUPS) return undefined;
+  const shell = spawn(SHELL, ["-c", WATCHDOG], {
+    stdio: ["pipe", "ignore", "ignore"],
+    detached: true,
+  });
+  // Starting the program may throw, and this process must still be able to end.
+  shell.unref();
+  shell.stdin?.on("error", () => {});
+  return shell.on("error", () => {}).pid === undefined ? undefined : shell;
+}
+
+/**
+ * Some shells drop variables with names such as `a.b`. And if a shell can't start the file, that looks
+ * as if the program had failed. In both cases the program is started directly, and is unguarded for
+ * the moment until its id is known.
+ */
+function canShellStart(file: string, env: Environment): boolean {
+  const directories = file.includes("/") ? [""] : (env["PATH"] ?? "/usr/bin:/bin").split(":");
+  return (
+    Object.keys(env).every((name) => /^[a-z_]\w*$/i.test(name)) &&
+    directories.some((directory) => isExecutable(resolve(directory, file)))
+  );
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+function restore(name: string, value: string | undefined): string {
+  return value === undefined
+    ? `unset ${name}`
+    : `export ${name}='${value.replaceAll("'", "'\\''")}'`;
+}

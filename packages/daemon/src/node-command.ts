@@ -1,0 +1,334 @@
+/** `caucus node`: runs one node until a signal, the end of its parent process, or a failure. */
+
+import { resolve } from "node:path";
+import { formatAddress, type Logger, parseAddress } from "@caucus/base";
+import { setMemory } from "@caucus/base/internal";
+import {
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+  EXIT_CODES,
+  ExitError,
+  type ExitName,
+} from "@caucus/cli-base/internal";
+import {
+  type ConsoleLogger,
+  createConsoleLogger,
+  openLogFile,
+  switchOnSignal,
+  wantsColour,
+} from "@caucus/cli-base/internal/logger";
+import {
+  checkPorts,
+  limitYoungGeneration,
+  type StopSignal,
+  tuneCollector,
+  type WantedPort,
+  watchStopSignals,
+  whyNotListen,
+} from "@caucus/cli-base/internal/process";
+import { AGENT_NOTICE } from "@caucus/node";
+import { tuneCompiler } from "./compiler-tiers.ts";
+import { runGossipDemo } from "./gossip-demo.ts";
+import { runtimeWarnings } from "./machine/engine-warnings.ts";
+import { resolveAgentSettings, resolveMemberSettings } from "./options/member-settings.ts";
+import { planMemory } from "./options/memory-plan.ts";
+import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "./options/node-schema.ts";
+import type { Addresses } from "./options/resolve-addresses.ts";
+import type { RunningMember, StartAgent, StartMember } from "./options/settings.ts";
+import { type Protection, startSecurity } from "./start-security.ts";
+import { createStartupMessages, type StartupMessages } from "./startup-messages.ts";
+
+/**
+ * After this time, the process exits even if the shutdown is not complete. No acknowledged write is
+ * at risk.
+ */
+const SHUTDOWN_LIMIT_MS = 15_000;
+
+export function createNodeCommand(startMember: StartMember, startAgent: StartAgent): CliCommand {
+  return defineCommand<NodeFlags>({
+    name: "node",
+    summary: "runs one node of a cluster",
+    about: [
+      "Runs one node until Ctrl+C or SIGTERM. It then hands over its leadership, announces in gossip that it leaves, and stops. A second signal ends the process at once. SIGUSR2 switches its log to the level debug and back; see also caucus node log-level.",
+      "With --id, the node takes part in consensus and serves the key-value store. A node that belongs to no cluster yet creates one with --bootstrap or --bootstrap-expect, creates or joins one with --join, joins the one it finds by gossip with --seed, or waits for POST /init.",
+      "Without --id, it is an agent, which stores nothing and has no vote. It finds the cluster through --seed, forwards requests to a member, runs health checks, and answers for services from its own copy of the registry.",
+    ],
+    schema: NODE_SCHEMA,
+    groups: NODE_GROUPS,
+    async run(given, context, _positionals, sources) {
+      const { sizes, sumMb, warning } = planMemory(given, sources);
+      const flags = { ...given, memoryMb: sumMb, uncommittedBytesMax: sizes.uncommitted };
+      setMemory(sizes);
+      const ended = new AbortController();
+      try {
+        limitYoungGeneration(context.environment["NODE_OPTIONS"], ended.signal);
+        const starters = { startMember, startAgent };
+        const logger = loggerOf(flags, context, ended.signal);
+        if (warning !== undefined) logger.warn(warning);
+        return await runNode(await withAnyAddress(flags), context, starters, logger, ended.signal);
+      } finally {
+        ended.abort();
+      }
+    },
+  });
+}
+
+interface Starters {
+  readonly startMember: StartMember;
+  readonly startAgent: StartAgent;
+}
+
+/** How to start the node, once its addresses are known to be free. */
+interface Plan {
+  readonly addresses: Addresses;
+  readonly hosts: readonly string[];
+  readonly start: (protection: Protection) => Promise<RunningMember>;
+  /** Fields of the log line that reports where the node listens. */
+  readonly facts: Readonly<Record<string, string | number>>;
+  /** Only for a member with a configuration file. */
+  readonly messages: StartupMessages | undefined;
+}
+
+async function runNode(
+  flags: NodeFlags,
+  context: CommandContext,
+  starters: Starters,
+  logger: ConsoleLogger,
+  ended: AbortSignal,
+): Promise<ExitName> {
+  if (flags.demo) {
+    const stop = watchStop(flags);
+    return await runGossipDemo({ flags, context, logger, start: starters.startAgent, stop });
+  }
+  if (flags.logFile !== undefined && flags.logFormat !== "json") {
+    context.stdout.write(`Logging to file: ${flags.logFile}\n`);
+  }
+  let plan = planOf(flags, context, starters, logger);
+  const stop = watchStop(flags);
+  switchOnSignal(logger.level, ended);
+  try {
+    await checkPorts(
+      wantedPorts(plan.addresses, flags),
+      (why, { option }) => `${why}; choose another address with ${option}`,
+    );
+    // Only now, so that a mistake in the other options costs no invitation.
+    if (flags.invitationFile !== undefined)
+      plan = planOf(await invited(flags, flags.invitationFile), context, starters, logger);
+    const { addresses, hosts } = plan;
+    const { environment } = context;
+    const protection = await startSecurity({
+      flags,
+      environment,
+      addresses,
+      hosts,
+      logger,
+      signal: ended,
+    });
+    const url = `${protection.security?.hasCertificate === true ? "https" : "http"}://${addresses.api}`;
+    plan.messages?.begin(url);
+    const member = await plan.start(protection);
+    // Only now, because V8 would not take the code that was compiled ahead under other flags.
+    tuneCollector();
+    tuneCompiler();
+    announce(url, plan, member, logger);
+    // A parent can't tell this from the port, where another process may answer.
+    if (flags.exitWithParent) process.send?.({ listening: url }, () => {});
+    for (const { advice, text } of runtimeWarnings(process.version))
+      logger.warn(`${text}; ${advice}`);
+    if (flags.id === undefined) logger.info(AGENT_NOTICE);
+    return await runUntilStopped(member, stop.requested, plan.messages, logger);
+  } finally {
+    stop.dispose();
+  }
+}
+
+/** Fetches the secret if need be, and adds the members to join. */
+async function invited(flags: NodeFlags, invitationFile: string): Promise<NodeFlags> {
+  if (flags.id === undefined || flags.secretFile === undefined) {
+    throw new ExitError(
+      "usage",
+      "--invitation-file needs --id, and --secret-file to say where the secret is to be kept",
+    );
+  }
+  const { acceptInvitation } = await import("./accept-invitation.ts");
+  const members = await acceptInvitation(invitationFile, flags.secretFile);
+  return flags.join?.length ? flags : { ...flags, join: members };
+}
+
+function loggerOf(
+  flags: NodeFlags,
+  { environment, stderr, stdout }: CommandContext,
+  ended: AbortSignal,
+): ConsoleLogger {
+  const { logFile, logFormat: format, logLevel: level } = flags;
+  const sink = logFile === undefined ? stdout : openLogFile(resolve(logFile), stderr, ended);
+  return createConsoleLogger({
+    level,
+    format,
+    colour: wantsColour(sink, environment.NO_COLOR),
+    sink,
+  });
+}
+
+function planOf(
+  flags: NodeFlags,
+  { stdout, version }: CommandContext,
+  { startAgent, startMember }: Starters,
+  logger: ConsoleLogger,
+): Plan {
+  const logLevel = logger.level;
+  const memory = flags.memoryMb === undefined ? {} : { memoryMb: flags.memoryMb };
+  if (flags.id === undefined) {
+    const settings = resolveAgentSettings(flags, version);
+    const { addresses, http } = settings;
+    return {
+      addresses,
+      hosts: http.hosts ?? [],
+      start: (protection) =>
+        startAgent({ ...settings, http: { ...http, ...protection, logLevel } }, logger),
+      facts: { ...memory, ...(settings.isWithoutGossip && { gossip: "off" }) },
+      messages: undefined,
+    };
+  }
+  const settings = resolveMemberSettings(flags, flags.id, version);
+  const say = (line: string): void => {
+    if (flags.logFormat !== "json") stdout.write(`${line}\n`);
+    else if (line !== "") logger.info(line);
+  };
+  const { addresses, http } = settings;
+  const { dataDirectory, label } = settings.node;
+  return {
+    addresses,
+    hosts: http.hosts ?? [],
+    start: (protection) =>
+      startMember({ ...settings, http: { ...http, ...protection, logLevel } }, logger),
+    facts: {
+      id: label,
+      rpc: addresses.rpc,
+      ...(dataDirectory === undefined ? {} : { dataDir: dataDirectory }),
+      ...memory,
+    },
+    messages: flags.conf === undefined ? undefined : createStartupMessages(settings, say),
+  };
+}
+
+function watchStop(flags: NodeFlags): StopSignal {
+  return watchStopSignals({
+    parent: flags.exitWithParent ? "stdin" : undefined,
+    reloads: flags.consulConfigDir !== undefined,
+    again: () => process.exit(EXIT_CODES.interrupted.code),
+  });
+}
+
+async function runUntilStopped(
+  member: RunningMember,
+  requested: Promise<string>,
+  messages: StartupMessages | undefined,
+  logger: Logger,
+): Promise<ExitName> {
+  const stopping = new AbortController();
+  if (member.progress !== undefined) {
+    // A failing member closes its storage before it reports the failure, so this may throw.
+    messages?.follow(member.progress, stopping.signal).catch((thrown: unknown) => {
+      logger.debug("stopped following the start", { reason: String(thrown) });
+    });
+  }
+  const end = await Promise.race([requested, member.failed]);
+  stopping.abort();
+  messages?.stopping();
+  logger.info("stopping", { reason: typeof end === "string" ? end : end.message });
+  const limit = setTimeout(() => {
+    logger.error("the shutdown took too long and was cut off", { limitMs: SHUTDOWN_LIMIT_MS });
+    process.exit(EXIT_CODES.failure.code);
+  }, SHUTDOWN_LIMIT_MS);
+  try {
+    await member.stop();
+  } finally {
+    clearTimeout(limit);
+  }
+  messages?.stopped();
+  if (typeof end !== "string") throw end;
+  logger.info("stopped");
+  return "ok";
+}
+
+/** The addresses to listen on, without duplicates, and the flag that changes each. */
+function wantedPorts(
+  addresses: Addresses,
+  flags: NodeFlags,
+): readonly (WantedPort & { readonly option: string })[] {
+  const { api, dns, etcd, gossip, rpc } = addresses;
+  const options = optionsOfAddresses(addresses, flags);
+  return [
+    { address: api, protocol: "tcp", option: options.api },
+    ...(rpc === api ? [] : [{ address: rpc, protocol: "tcp" as const, option: options.rpc }]),
+    ...(etcd === undefined
+      ? []
+      : [{ address: etcd, protocol: "tcp" as const, option: "--etcd-addr" }]),
+    ...(["tcp", "udp"] as const).flatMap((protocol) =>
+      dns === undefined ? [] : { address: dns, protocol, option: "--dns-addr" },
+    ),
+    ...(flags.noGossip
+      ? []
+      : [{ address: gossip, protocol: "udp" as const, option: options.gossip }]),
+  ];
+}
+
+/** For each address, the flag that changes it. */
+function optionsOfAddresses(
+  addresses: Addresses,
+  flags: NodeFlags,
+): { readonly api: string; readonly rpc: string; readonly gossip: string } {
+  const fallback =
+    flags.rpcAddr !== undefined && flags.listen === undefined ? "--api-addr" : "--listen";
+  const api = flags.apiAddr === undefined ? fallback : "--api-addr";
+  const isApart = flags.gossipAddr !== undefined || addresses.gossip !== addresses.api;
+  return {
+    api,
+    rpc: flags.rpcAddr === undefined ? api : "--rpc-addr",
+    gossip: isApart ? "--gossip-addr" : api,
+  };
+}
+
+function announce(
+  url: string,
+  { addresses, facts }: Plan,
+  { storage }: RunningMember,
+  logger: Logger,
+): void {
+  logger.info(`listening on ${url}`, {
+    ...facts,
+    ...(storage === undefined ? {} : { storage }),
+    gossip: facts["gossip"] ?? addresses.gossip,
+    ...(addresses.etcd === undefined ? {} : { etcd: addresses.etcd }),
+    ...(addresses.dns === undefined ? {} : { dns: addresses.dns }),
+    ...(addresses.publicApi === addresses.api ? {} : { publicApi: addresses.publicApi }),
+  });
+}
+
+// `[::]` means all addresses of a machine. Where the system has no IPv6, that is `0.0.0.0`.
+
+const LISTENING = [
+  "listen",
+  "apiAddr",
+  "rpcAddr",
+  "gossipAddr",
+  "healthAddr",
+  "etcdAddr",
+  "dnsAddr",
+] as const;
+const NO_IPV6 = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
+
+/** Returns the flags with addresses on which this system can listen. */
+async function withAnyAddress(given: NodeFlags): Promise<NodeFlags> {
+  const flags = { ...given };
+  for (const field of LISTENING) {
+    const address = given[field] ?? "";
+    const { host, port = 0 } = parseAddress(address) ?? {};
+    if (host !== "::") continue;
+    const code = await whyNotListen({ address, protocol: "udp" });
+    if (NO_IPV6.includes(code ?? "")) flags[field] = formatAddress({ host: "0.0.0.0", port });
+  }
+  return flags;
+}

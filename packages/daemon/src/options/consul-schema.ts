@@ -1,0 +1,62 @@
+import { CaucusError } from "@caucus/base";
+import { type OptionSchema, optionName } from "@caucus/cli-base/internal";
+import {
+  CONSUL_DEFAULTS,
+  type ConsulOptions,
+  consulProblem,
+} from "@caucus/consul/internal/options";
+
+/** The flags of `caucus node` for Consul's API. */
+export interface ConsulFlags {
+  readonly datacenter: string;
+  readonly consulVersion: string;
+  readonly consulTokenInUrl: boolean;
+  readonly consulDefaultTokenFile: string | undefined;
+  readonly consulConfigDir: string | undefined;
+}
+
+export const CONSUL_SCHEMA: OptionSchema<ConsulFlags> = {
+  datacenter: {
+    type: "text",
+    placeholder: "NAME",
+    default: CONSUL_DEFAULTS.datacenter,
+    doc: "The name of the one datacenter, in Consul's API and in DNS. Give all nodes the same one.",
+  },
+  consulVersion: {
+    type: "text",
+    placeholder: "1.N.N",
+    default: CONSUL_DEFAULTS.version,
+    doc: "The version of Consul that clients are told. Nomad and others choose their features by it.",
+  },
+  consulTokenInUrl: {
+    type: "flag",
+    doc: "With a secret, accepts ?token= in Consul's API, as older clients send it. Caucus never logs it, but a proxy may.",
+  },
+  consulDefaultTokenFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "On an agent with a secret: the token of those clients of Consul's API on loopback that show none. The file is read again every few seconds.",
+  },
+  consulConfigDir: {
+    type: "path",
+    placeholder: "DIR",
+    defaultText: "none",
+    doc: "A directory with Consul's files of services and checks, in HCL or JSON. It is read again on SIGHUP and on consul reload. Other settings in them are ignored, and named in the log.",
+  },
+};
+
+/** @throws CaucusError `invalid_argument` */
+export function consulSettings(flags: ConsulFlags): Required<ConsulOptions> {
+  const options = {
+    datacenter: flags.datacenter.toLowerCase(),
+    version: flags.consulVersion,
+    allowsTokenInUrl: flags.consulTokenInUrl,
+    defaultToken: undefined,
+  };
+  const problem = consulProblem(options);
+  if (problem === undefined) return options;
+  const flag = optionName(problem.option === "version" ? "consulVersion" : problem.option);
+  const given = JSON.stringify(options[problem.option]);
+  throw new CaucusError("invalid_argument", `--${flag} must be ${problem.allowed}, not ${given}`);
+}

@@ -1,0 +1,87 @@
+import fs from "node:fs";
+import { totalmem } from "node:os";
+import v8 from "node:v8";
+import { CaucusError, decodeText } from "@caucus/base";
+import {
+  extraCacheBytes,
+  FULL_MEMORY_MB,
+  MEMORY_MB_MIN,
+  type MemorySizes,
+  memorySizes,
+} from "@caucus/base/internal";
+import type { Sources } from "@caucus/cli-base/internal";
+import type { NodeFlags } from "./node-schema.ts";
+
+interface MemoryPlan {
+  /** Undefined without the option and without a limit. */
+  readonly sumMb: number | undefined;
+  readonly sizes: MemorySizes;
+  readonly warning: string | undefined;
+}
+
+type MemoryFlags = Pick<NodeFlags, "id" | "memoryMb" | "bodyLimitBytes" | "uncommittedBytesMax">;
+
+/** @throws CaucusError `invalid_argument` if the given sum is too small */
+export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
+  const { id, memoryMb } = flags;
+  const [node, leastMb] =
+    id === undefined ? ["an agent", MEMORY_MB_MIN.agent] : ["a member", MEMORY_MB_MIN.member];
+  if (memoryMb !== undefined && memoryMb < leastMb) {
+    throw new CaucusError(
+      "invalid_argument",
+      `--memory-mb must be at least ${leastMb} for ${node}, not ${memoryMb}`,
+    );
+  }
+  const reported = process.constrainedMemory();
+  const hard = withoutSoftLimit(reported);
+  const limitMb = asLimitMb(hard);
+  const wantedMb = Math.min(memoryMb ?? limitMb ?? Infinity, FULL_MEMORY_MB);
+  // Node.js gives its heap half of what it takes for the limit, and only a flag at its start changes that.
+  const heapMb = Math.floor(v8.getHeapStatistics().heap_size_limit / 1_000_000);
+  const isHeapShort = hard !== reported && 2 * heapMb < wantedMb;
+  const usableMb = isHeapShort ? 2 * heapMb : limitMb;
+  const sumMb = memoryMb ?? (usableMb && Math.max(usableMb, leastMb));
+  // The limit of a cgroup says what the process may take, not that it should.
+  const sizes = { ...memorySizes(sumMb), extraCache: extraCacheBytes(memoryMb ?? 0) };
+  const isGiven = (field: keyof MemoryFlags): boolean =>
+    (sources[field]?.kind ?? "default") !== "default";
+  if (isGiven("bodyLimitBytes")) sizes.requests = 4 * flags.bodyLimitBytes;
+  if (isGiven("uncommittedBytesMax")) sizes.uncommitted = flags.uncommittedBytesMax;
+  const wanted = memoryMb === undefined ? `${node} needs` : "--memory-mb is";
+  const ofHeap = `Node.js has limited its heap to ${heapMb} MB, after the soft limit of the cgroup; for this node to use its memory, set NODE_OPTIONS=--max-old-space-size=${Math.ceil(wantedMb / 2)}`;
+  const warning =
+    (sumMb ?? 0) > (limitMb ?? Infinity)
+      ? `this process is limited to ${limitMb} MB of memory, but ${wanted} ${sumMb}; the system may kill it under load, so raise the limit`
+      : undefined;
+  return { sumMb, sizes, warning: warning ?? (isHeapShort ? ofHeap : undefined) };
+}
+
+/** For no limit, Node.js reports undefined, 0, about 2 ** 63 or 2 ** 64, depending on its version and the cgroup's. */
+function asLimitMb(bytes: number): number | undefined {
+  // Some sandboxes report their limit as the size of the machine, so an equal one counts.
+  return bytes >= 1_000_000 && bytes <= totalmem() ? Math.floor(bytes / 1_000_000) : undefined;
+}
+
+/**
+ * Under cgroup v1, Node.js reports the lower of the soft and the hard limit. The soft one, which is
+ * Docker's `--memory-reservation`, only says whose pages go first when the machine is short of memory.
+ */
+function withoutSoftLimit(reported: number): number {
+  const group = /^\d+:memory:(.*)$/m.exec(textAt("/proc/self/cgroup"))?.[1] ?? "";
+  // A container sees its own group at the root of the mount.
+  for (const folder of [`/sys/fs/cgroup/memory${group}`, "/sys/fs/cgroup/memory"]) {
+    const soft = Number(textAt(`${folder}/memory.soft_limit_in_bytes`));
+    const hard = Number(textAt(`${folder}/memory.limit_in_bytes`));
+    if (hard > 0) return soft === reported ? hard : reported;
+  }
+  return reported;
+}
+
+/** Empty if the system has no such file. */
+function textAt(path: string): string {
+  try {
+    return decodeText(fs.readFileSync(path));
+  } catch {
+    return "";
+  }
+}

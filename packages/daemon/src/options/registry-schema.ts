@@ -1,0 +1,83 @@
+import { declared, type OptionSchema } from "@caucus/cli-base/internal";
+import type { RegistryOptions } from "@caucus/registry";
+import type { ConsulFlags } from "./consul-schema.ts";
+import { declaredServices, SERVICES_OPTION } from "./declared-services.ts";
+
+/** The flags of `caucus node` for the service registry. */
+export interface RegistryFlags {
+  readonly services: readonly string[];
+  readonly nodeMeta: readonly string[];
+  readonly agentTokenFile: string | undefined;
+  readonly leaveOnStop: boolean;
+  readonly restartGraceMs: number;
+  readonly checkLinkLocal: boolean;
+  readonly checkNetworks: readonly string[];
+}
+
+const RESTART_GRACE_MS = 30_000;
+
+export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
+  services: SERVICES_OPTION,
+  nodeMeta: {
+    type: "pair-list",
+    doc: "Facts about this node that consumers of the registry can select by, such as rack=r1.",
+  },
+  agentTokenFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "The agent's own token, with the right registry:node. With a secret, an agent takes part in the registry only if it has one. The file is read again every few seconds.",
+  },
+  leaveOnStop: {
+    type: "flag",
+    doc: "Remove this node and its instances from the registry when it stops. Otherwise a stop counts as a restart, and they stay for the grace.",
+  },
+  restartGraceMs: declared(
+    { default: RESTART_GRACE_MS, min: 1, max: 3_600_000, unit: "ms" },
+    "For how long this node keeps its instances and Consul's sessions after an orderly stop. Nobody runs its checks meanwhile.",
+  ),
+  checkLinkLocal: {
+    type: "flag",
+    doc: "Let checks go to link-local addresses, and to the known metadata services of clouds. Whoever registers a check can send requests to its target.",
+  },
+  checkNetworks: {
+    type: "text-list",
+    placeholder: "NETWORK",
+    doc: "The only IP addresses and networks to which this node's checks may connect, such as 10.0.0.0/8,127.0.0.1. Without it, all are allowed.",
+  },
+};
+
+export interface RegistrySettings extends RegistryOptions {
+  readonly tokenFile: string | undefined;
+  readonly consulDirectory?: string | undefined;
+  readonly defaultTokenFile?: string | undefined;
+}
+
+export function registrySettings(flags: RegistryFlags & ConsulFlags): RegistrySettings {
+  const nodeMeta = flags.nodeMeta.map((text) => {
+    const [key = "", ...value] = text.split("=");
+    return [key, value.join("=")] as const;
+  });
+  const { NODE_EXTRA_CA_CERTS, SSL_CERT_DIR, SSL_CERT_FILE } = process.env;
+  return {
+    nodeMeta: [...new Map(nodeMeta)],
+    services: declaredServices(flags.services),
+    tokenFile: flags.agentTokenFile,
+    consulDirectory: flags.consulConfigDir,
+    defaultTokenFile: flags.consulDefaultTokenFile,
+    leavesOnStop: flags.leaveOnStop,
+    restartGraceMs: flags.restartGraceMs,
+    allowsLinkLocal: flags.checkLinkLocal,
+    checkNetworks: flags.checkNetworks.flatMap((text) =>
+      text.split(",").map((each) => each.trim()),
+    ),
+    authorityPaths: { NODE_EXTRA_CA_CERTS, SSL_CERT_DIR, SSL_CERT_FILE },
+  };
+}
+
+/** Whether any option is not at its default. The authorities come from the environment, so they ask for nothing. */
+export function asksForRegistry(options: RegistryOptions): boolean {
+  const { authorityPaths: _, restartGraceMs = RESTART_GRACE_MS, ...others } = options;
+  const isSet = (value: unknown): unknown => (Array.isArray(value) ? value.length > 0 : value);
+  return restartGraceMs !== RESTART_GRACE_MS || Object.values(others).some(isSet);
+}

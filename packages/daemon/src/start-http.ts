@@ -1,0 +1,104 @@
+import type { AgentOption } from "@caucus/agent/internal";
+import { type Address, CaucusError, type Logger, parseAddress } from "@caucus/base";
+import { SITE } from "@caucus/dashboard";
+import type { DnsServer } from "@caucus/dns";
+import type { EtcdOptions, EtcdServer } from "@caucus/etcd";
+import { createHttpServer, type HttpServerOptions } from "@caucus/http";
+import type { RunningNode } from "@caucus/node";
+import { Server } from "@caucus/server";
+import { engineWarnings } from "./machine/engine-warnings.ts";
+import { OpenFilesWatch } from "./open-files-watch.ts";
+import type { DnsSettings } from "./options/dns-schema.ts";
+import { startDns } from "./start-dns.ts";
+
+export interface HttpStart extends HttpServerOptions, AgentOption {
+  readonly connectionsMax: number;
+  readonly logger: Logger;
+  /** Where to listen. */
+  readonly api: string;
+  /** Undefined unless the node serves the etcd API too. */
+  readonly etcd?: (EtcdOptions & { readonly address: string }) | undefined;
+  /** The same for DNS. */
+  readonly dns?: (DnsSettings & { readonly address: string }) | undefined;
+  /** Undefined for a node without Raft. */
+  readonly node: RunningNode | undefined;
+  /** How many files this process may have open; undefined: no limit. */
+  readonly filesMax: number | undefined;
+}
+
+/** Serves the clients of all protocols, with no more connections than the limit on open files allows. */
+export async function startHttp(start: HttpStart): Promise<{ close(): Promise<void> }> {
+  const { api, dns: ofDns, etcd: ofEtcd, filesMax, node, ...options } = start;
+  const { connectionsMax: clientsMax, logger } = options;
+  const address = addressOf("HTTP", api);
+  let files: OpenFilesWatch | undefined;
+  const ofEngine = engineWarnings(node?.service.status().storage).map(
+    ({ advice, text }) => `${text}; ${advice}`,
+  );
+  for (const warning of ofEngine) logger.warn(warning);
+  const warnings = (): readonly string[] => [
+    ...ofEngine,
+    ...(options.warnings?.() ?? []),
+    ...(files?.warnings() ?? []),
+    ...(options.audit?.log.warnings() ?? []),
+  ];
+  const server = new Server(options);
+  const etcd = ofEtcd && (await etcdOn(server, ofEtcd, options));
+  const http = await createHttpServer(
+    { ...options, warnings, dashboard: SITE, etcdProbes: etcd?.probes },
+    server,
+  );
+  if (filesMax !== undefined) {
+    files = new OpenFilesWatch({ filesMax, clientsMax, http, etcd, node, logger });
+    await files.look();
+  }
+  let dns: DnsServer | undefined;
+  const close = async (): Promise<void> => {
+    files?.stop();
+    await dns?.close();
+    // Closing HTTP stops a node that shares its port, and the last calls of etcd need the node.
+    if (etcd !== undefined) await etcd.close();
+    await http.close();
+  };
+  await http.listen(address.host, address.port);
+  try {
+    if (ofDns !== undefined) {
+      const { datacenter } = options.consul ?? {};
+      dns = await startDns(server, addressOf("DNS", ofDns.address), { datacenter, ...ofDns });
+    }
+    if (ofEtcd !== undefined) {
+      const { host, port } = addressOf("etcd", ofEtcd.address);
+      await etcd?.listen(host, port);
+    }
+  } catch (thrown) {
+    await close();
+    throw thrown;
+  }
+  return { close };
+}
+
+/** Only a node that serves this API takes the time to load it. */
+async function etcdOn(
+  server: Server,
+  own: EtcdOptions,
+  http: HttpServerOptions,
+): Promise<EtcdServer> {
+  const { createEtcdServer } = await import("@caucus/etcd");
+  const { closeGraceMs, connectionsMax, forwardWrites, rateLimit } = http;
+  return createEtcdServer(server, {
+    ...own,
+    closeGraceMs,
+    connectionsMax,
+    forwardWrites,
+    rateLimit,
+  });
+}
+
+function addressOf(protocol: string, text: string): Address {
+  const address = parseAddress(text);
+  if (address !== undefined) return address;
+  throw new CaucusError(
+    "invalid_argument",
+    `the ${protocol} address must be host:port, not ${text}`,
+  );
+}

@@ -1,0 +1,130 @@
+/** The external nodes of a running Consul, as commands for the registry. All else is noted as left behind. */
+import { CaucusError } from "@caucus/base";
+import { isObject } from "@caucus/cli-base/internal";
+import { entryIn, NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "@caucus/consul/internal";
+import { clipOutput, type RegistryCommand } from "@caucus/registry";
+import { nodeProblem } from "@caucus/registry/internal";
+import type { Notes } from "../formats/imported-keys.ts";
+import type { ConsulReader, Fields } from "./consul-reader.ts";
+
+const ANY_DATACENTER = { checkDatacenter(): void {} };
+
+export async function readCatalog(reader: ConsulReader, notes: Notes): Promise<RegistryCommand[]> {
+  const checksOf = new Map<unknown, Fields[]>();
+  for await (const check of reader.objects("health/state/any?consistent")) {
+    const { CheckID: id, Definition: definition, Node: node, Type: type } = check;
+    const {
+      HTTP: http,
+      ScriptArgs: args,
+      TCP: tcp,
+    } = isObject(definition) ? definition : ({} as Fields);
+    if (type === "script" || type === "docker" || args)
+      notes.add(
+        "checks that run commands, which count as critical; let the commands send heartbeats to TTL checks",
+        `${node}/${id}`,
+      );
+    else if (http || tcp)
+      notes.add("the probes of external checks, which keep their last status", `${node}/${id}`);
+    if (!checksOf.has(node)) checksOf.set(node, []);
+    checksOf.get(node)?.push(check);
+  }
+  const nodes: Fields[] = [];
+  for await (const node of reader.objects("catalog/nodes?consistent")) nodes.push(node);
+  const commands: RegistryCommand[] = [];
+  const names = new Set<string>();
+  for (const node of nodes) {
+    const name = `${node["Node"]}`;
+    const checks = checksOf.get(name) ?? [];
+    const services = await servicesOf(reader, name, notes);
+    // Only the servers give a node this check, when its agent joins.
+    if (checks.some((check) => check["CheckID"] === "serfHealth")) {
+      for (const { ID: id } of services.filter((service) => service["Service"] !== "consul"))
+        notes.add(
+          "the services of agents; give their files to agents of Caucus with --consul-config-dir, or register them again",
+          `${name}/${id}`,
+        );
+    } else if (names.has(name.toLowerCase()))
+      notes.add("nodes whose names differ only in case", name);
+    else commands.push(...commandsOf(node, services, checks, notes));
+    names.add(name.toLowerCase());
+  }
+  return commands;
+}
+
+/** Without those of Connect. */
+async function servicesOf(reader: ConsulReader, node: string, notes: Notes): Promise<Fields[]> {
+  const answer = await reader.json(`catalog/node/${encodeURIComponent(node)}?consistent`);
+  const all = isObject(answer) && isObject(answer["Services"]) ? answer["Services"] : {};
+  return Object.values(all)
+    .filter(isObject)
+    .filter(({ Connect: connect, ID: id, Kind: kind }) => {
+      const isOfConnect = (kind && kind !== "typical") || (isObject(connect) && connect["Native"]);
+      if (isOfConnect)
+        notes.add("the proxies, gateways and native services of Connect", `${node}/${id}`);
+      return !isOfConnect;
+    });
+}
+
+/** Each part is read like a body of `catalog/register`, so one that does not fit leaves the others. */
+function commandsOf(
+  { Address, Meta: NodeMeta, Node, TaggedAddresses: tagged }: Fields,
+  services: readonly Fields[],
+  checks: readonly Fields[],
+  notes: Notes,
+): RegistryCommand[] {
+  const read = (name: string, part: Fields): ReturnType<typeof entryIn> | undefined => {
+    try {
+      const entry = entryIn({ Node, Address, NodeMeta, ...part }, ANY_DATACENTER);
+      const problem = nodeProblem({ ...entry.node, ...EXTERNAL });
+      if (problem === undefined) return entry;
+      notes.add(`a node with its services, because ${problem}`, name);
+    } catch (thrown) {
+      notes.add(`what does not fit, because ${CaucusError.from(thrown).message}`, name);
+    }
+    return undefined;
+  };
+  const all = (id: unknown): Fields[] => checks.filter((check) => check["ServiceID"] === id);
+  const of = (id: unknown): Fields[] => all(id).filter((check) => !isMaintenance(check));
+  const maintenanceOf = (id: string, service: string): RegistryCommand[] =>
+    all(id)
+      .filter((check) => isMaintenance(check) && check["Status"] !== "passing")
+      .map(({ Notes: notes }) => {
+        const reason = clipOutput(`${notes || "it was in maintenance in Consul"}`);
+        return { kind: "set-maintenance", node, id, service, reason };
+      });
+  const { node: definition } = read(`${Node}`, {}) ?? {};
+  const ofNode = of("").map(
+    (Check) => read(`${Node}/${Check["CheckID"]}`, { Check })?.checks[0]?.[1],
+  );
+  if (definition === undefined) return [];
+  // Without one of its checks, a node would make its instances look healthier than they are.
+  if (ofNode.includes(undefined)) {
+    notes.add("nodes with their services, because one of their checks does not fit", `${Node}`);
+    return [];
+  }
+  if (isObject(tagged) && Object.values(tagged).some((address) => address !== Address))
+    notes.add("the tagged addresses of nodes", `${Node}`);
+  const node = definition.name;
+  const gossipName = Node === node ? "" : `${Node}`;
+  const instances = services.flatMap(
+    (Service) =>
+      read(`${Node}/${Service["ID"]}`, { Service, Checks: of(Service["ID"]) })?.service ?? [],
+  );
+  return [
+    { kind: "claim-node", definition: { ...definition, ...EXTERNAL, gossipName }, ifVersion: 0 },
+    ...ofNode.flatMap((check): RegistryCommand[] =>
+      check ? [{ kind: "set-check", node, id: "", service: "", checkId: check.id, check }] : [],
+    ),
+    ...maintenanceOf("", ""),
+    ...instances.flatMap((registration): RegistryCommand[] => [
+      { kind: "register-instance", node, registration, replaces: "", keepsChecks: false },
+      ...maintenanceOf(registration.id, registration.service),
+    ]),
+  ];
+}
+
+function isMaintenance({ CheckID: id }: Fields): boolean {
+  return id === NODE_MAINTENANCE || `${id}`.startsWith(SERVICE_MAINTENANCE);
+}
+
+const EXTERNAL = { gossipName: "", session: "", owner: "" } as const;

@@ -1,0 +1,95 @@
+/** What an import from etcd prints: what it has found, what differs, and the command that starts the copy. */
+
+import { tableText } from "@caucus/cli-base/internal";
+import type { EtcdRights } from "@caucus/etcd/internal";
+import { DEFAULT_RETENTION, type Followed } from "@caucus/node/internal";
+import {
+  flagsText,
+  type Guards,
+  legendLines,
+  neededLines,
+  noteLines,
+  withHold,
+} from "../member-options.ts";
+import { ONE_DISK } from "../moving.ts";
+import { etcdGuards } from "./etcd-guards.ts";
+
+export type EtcdReport = Followed &
+  Guards &
+  Omit<EtcdRights, "records"> & {
+    readonly digest?: string;
+    readonly retention: typeof DEFAULT_RETENTION;
+  };
+
+export interface EtcdPlace {
+  /** A URL or a path. */
+  readonly source: string;
+  readonly directory: string;
+}
+
+export function etcdReport(copied: Followed, rights: EtcdRights, heldLevel?: number): EtcdReport {
+  const { records: _, ...told } = rights;
+  return {
+    ...copied,
+    ...told,
+    ...withHold(etcdGuards(rights), heldLevel),
+    retention: DEFAULT_RETENTION,
+  };
+}
+
+export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
+  const { created, digest, isOutdated, latestRevision, leftBehind } = report;
+  const quiet =
+    latestRevision === report.sourceRevision ? "not written to" : "only leases have ended";
+  const meanwhile = isOutdated ? `WRITTEN TO, up to revision ${latestRevision}` : quiet;
+  const table = tableText([
+    ["source", place.source],
+    ["revision", String(report.sourceRevision)],
+    ["keys", String(report.keys)],
+    ["leases", String(report.leases)],
+    ...(digest === undefined ? [] : [["digest", digest]]),
+    ...(report.listeners === undefined ? [] : [["meanwhile", meanwhile]]),
+    ["roles", String(report.roles.length)],
+    ["users", String(report.users.length)],
+    ["guarded by", guardText(report)],
+  ]);
+  const notes = [
+    ...leftBehind.map((what) => `Not copied: ${what}.`),
+    ...noteLines(report),
+    historyText(report),
+  ];
+  if (created === undefined) {
+    const fits = `Everything ${leftBehind.length > 0 ? "else " : ""}fits. Nothing was written.`;
+    return [table, ...notes, fits, ...neededLines(report)].join("\n");
+  }
+  const flags = ` --etcd-addr HOST:PORT${flagsText(report)}`;
+  return [
+    table,
+    "The copy has the same keys, values, revisions and leases.",
+    ...notes,
+    "",
+    `Node ${created.label} is the only member of the new cluster ${created.cluster}, which begins at revision ${created.revision}.`,
+    "Stop etcd, start that node, and let the others join with empty directories:",
+    `  caucus node --id ${created.label} --data-dir ${place.directory} --listen HOST:PORT${flags}`,
+    `  caucus node --id N --data-dir EMPTY --listen … --join HOST:PORT${flags}`,
+    ...legendLines(report),
+    ONE_DISK,
+  ].join("\n");
+}
+
+function historyText({ retention: { ageMaxMs, bytesMax, revisionsMax } }: EtcdReport): string {
+  return `The history of etcd is not copied. New history is kept for ${ageMaxMs / 60_000} minutes, up to ${revisionsMax} revisions and ${bytesMax / 2 ** 20} MiB; \`caucus kv retention\` changes that.`;
+}
+
+function guardText({ certificates, hasAuth }: EtcdReport): string {
+  const ofCertificates = {
+    none: [],
+    unknown: ["perhaps certificates"],
+    required: ["certificates"],
+    unnamed: ["certificates"],
+  };
+  return (
+    [...(hasAuth ? ["users"] : []), ...ofCertificates[certificates]].join(" and ") ||
+    "nothing at this address"
+  );
+}

@@ -1,0 +1,125 @@
+/** `caucus import --from-etcd`: makes the first node of a new cluster from a running etcd. */
+import { tmpdir } from "node:os";
+import type { CommandContext } from "@caucus/cli-base/internal";
+import {
+  type Exit,
+  ExitError,
+  isObject,
+  jsonOf,
+  print,
+  readSmallFile,
+} from "@caucus/cli-base/internal";
+import { type NodeTransportOptions, nodeTransport } from "@caucus/client";
+import { EtcdSource } from "@caucus/etcd/source";
+import { importStore } from "@caucus/node";
+import { followStore } from "@caucus/node/internal";
+import { accessOf, type MoveFlags, moving, usage } from "../moving.ts";
+import type { FromEtcdFlags } from "../moving-schema.ts";
+import { etcdReport, etcdReportText } from "./etcd-report.ts";
+import { Following } from "./following.ts";
+
+/** Long enough for an election, or the restart of a member. */
+const OUTAGE_MS_MAX = 60_000;
+const HTTP_TIMEOUT_MS = 3_000;
+/** What the v2 API answers if its own authentication is on. */
+const V2_UNAUTHORIZED = 110;
+
+const ADVICE: Readonly<Record<string, string>> = {
+  unavailable:
+    "Check the address, http or https, --etcd-ca-file, --etcd-cert-file and --timeout-ms",
+  permission_denied: "--etcd-user or --etcd-cert-file must name a user that may read all keys",
+  compacted: "Stop the programs that compact etcd, such as kube-apiserver, or use --follow",
+};
+
+export async function importFromEtcd(
+  flags: FromEtcdFlags & MoveFlags,
+  context: CommandContext,
+): Promise<Exit> {
+  const access = await accessOf("etcd", flags, {
+    given: flags.fromEtcd,
+    caFile: flags.etcdCaFile,
+    certFile: flags.etcdCertFile,
+    keyFile: flags.etcdKeyFile,
+  });
+  const { directory, target, tls, url } = access;
+  const user = await userOf(flags);
+  if (flags.follow && target === undefined) throw usage("--follow can't be given with --dry-run");
+  const level = flags.holdStateLevel;
+  const place = { source: url, directory };
+  const imported = await moving(access, ADVICE, context, async (options, bar) => {
+    const { signal } = options;
+    const source = new EtcdSource({
+      url,
+      tls,
+      user,
+      signal,
+      timeoutMs: flags.timeoutMs,
+      outageMsMax: flags.follow ? OUTAGE_MS_MAX : 0,
+      spoolFolder: target?.directory ?? tmpdir(),
+      metrics: () => textAt(`${url}/metrics`, tls),
+      debugVars: () => textAt(`${url}/debug/vars`, tls),
+    });
+    using operator = flags.follow ? new Following(context, bar) : undefined;
+    try {
+      const copied = await (operator && target
+        ? followStore(source, target, {
+            signal,
+            level,
+            onState: operator.onState,
+            takeWord: operator.takeWord,
+          })
+        : importStore(source, target, { ...options, level }));
+      return etcdReport(copied, await source.rights(), level);
+    } finally {
+      source.close();
+    }
+  });
+  const later = `Any later write to etcd is not in the copy. This shows those: etcdctl watch "" --prefix --rev ${imported.sourceRevision + 1}`;
+  print(context, flags, imported, etcdReportText(imported, place) + (target ? `\n${later}` : ""));
+  const warning = await v2Warning(url, tls);
+  if (warning !== undefined) context.stderr.write(`caucus: warning: ${warning}\n`);
+  if (!imported.isOutdated || flags.dryRun) return "ok";
+  throw new ExitError(
+    "conditionFailed",
+    `etcd was written to meanwhile: it is at revision ${imported.latestRevision}, and the copy lacks what came after ${imported.sourceRevision}. That will do for a trial. To move, stop the clients of etcd, empty ${directory}, and import again; with --follow, they need to stop only at the end`,
+  );
+}
+
+/** The v3 API does not show the keys of v2, and neither does an etcd without `--enable-v2`. */
+async function v2Warning(url: string, tls: NodeTransportOptions): Promise<string | undefined> {
+  const answer = jsonOf(await textAt(`${url}/v2/keys/`, tls));
+  if (!isObject(answer)) return undefined;
+  const { errorCode, node } = answer;
+  const lost = "keys of v2 are not copied, and Caucus does not serve /v2/keys";
+  if (errorCode === V2_UNAUTHORIZED)
+    return `etcd also has a v2 store, which needs a password: ${lost}`;
+  const hasKeys = isObject(node) && Array.isArray(node["nodes"]) && node["nodes"].length > 0;
+  return hasKeys
+    ? `etcd also has keys in its v2 store, which ETCDCTL_API=2 etcdctl ls -r lists: ${lost}`
+    : undefined;
+}
+
+/** Empty if there is no answer. */
+async function textAt(url: string, tls: NodeTransportOptions): Promise<string> {
+  const signal = AbortSignal.timeout(HTTP_TIMEOUT_MS);
+  const response = await nodeTransport(tls)
+    .send({ method: "GET", url, headers: {}, body: undefined, signal })
+    .catch(() => undefined);
+  return response?.text ?? "";
+}
+
+async function userOf({
+  etcdPassword,
+  etcdPasswordFile,
+  etcdUser: name,
+}: FromEtcdFlags): Promise<{ name: string; password: string } | undefined> {
+  const password =
+    etcdPasswordFile === undefined
+      ? etcdPassword
+      : (await readSmallFile(etcdPasswordFile)).replace(/\r?\n$/, "");
+  if (name !== undefined && password !== undefined) return { name, password };
+  if (name === undefined && password === undefined) return undefined;
+  throw usage(
+    "--etcd-user and a password must be given together; the password comes from --etcd-password-file or CAUCUS_ETCD_PASSWORD",
+  );
+}

@@ -1,0 +1,14 @@
+/** What other packages of Caucus need from this one. It is not offered, and may change. */
+
+export { FORMATS, type Format, type Input, readInput } from "./formats/import-formats.ts";
+export { checkedKeys, type ImportedKey, type Unit } from "./formats/imported-keys.ts";
+export { lineOf } from "./formats/key-lines.ts";
+export { AS_PRINTED, isEncodedText } from "./formats/store-dumps.ts";
+export {
+  FROM_CONSUL_SCHEMA,
+  FROM_ETCD_SCHEMA,
+  type FromConsulFlags,
+  type FromEtcdFlags,
+  TARGET_SCHEMA,
+  type TargetFlags,
+} from "./moving-schema.ts";

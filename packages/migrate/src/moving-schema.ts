@@ -1,0 +1,85 @@
+import type { OptionSchema } from "@caucus/cli-base/internal";
+import { FIRST_NODE_SCHEMA, type FirstNodeFlags, HELD_LEVELS } from "@caucus/cli-base/internal";
+
+/** The flags of both `caucus import --from-etcd` and `--from-consul`. */
+export interface TargetFlags extends FirstNodeFlags {
+  readonly dataDir: string | undefined;
+  readonly holdStateLevel: number | undefined;
+}
+
+export interface FromConsulFlags {
+  readonly fromConsul: string | undefined;
+  readonly consulTokenFile: string | undefined;
+  readonly consulCaFile: string | undefined;
+  readonly consulCertFile: string | undefined;
+  readonly consulKeyFile: string | undefined;
+}
+
+export interface FromEtcdFlags {
+  readonly fromEtcd: string | undefined;
+  readonly follow: boolean;
+  readonly etcdCaFile: string | undefined;
+  readonly etcdCertFile: string | undefined;
+  readonly etcdKeyFile: string | undefined;
+  readonly etcdUser: string | undefined;
+  readonly etcdPasswordFile: string | undefined;
+  readonly etcdPassword: string | undefined;
+}
+
+const FILE = { type: "path", placeholder: "FILE" } as const;
+
+export const TARGET_SCHEMA: OptionSchema<TargetFlags> = {
+  dataDir: {
+    type: "path",
+    placeholder: "DIR",
+    doc: "With --from-etcd, --from-consul or a snapshot of etcd: the data directory of the first node, which must be empty or not exist.",
+  },
+  ...FIRST_NODE_SCHEMA,
+  holdStateLevel: {
+    type: "integer",
+    ...HELD_LEVELS,
+    defaultText: "the newest",
+    doc: "The state level of the new cluster. Its members need the same option to stay there.",
+  },
+};
+
+export const FROM_CONSUL_SCHEMA: OptionSchema<FromConsulFlags> = {
+  fromConsul: {
+    type: "text",
+    placeholder: "URL",
+    settableBy: "flag",
+    doc: "Instead of FILE: one server or agent of a running Consul, whose keys and external services are all copied. With a CA or a certificate, host:port means https.",
+  },
+  consulTokenFile: {
+    ...FILE,
+    defaultText: "CONSUL_HTTP_TOKEN_FILE, or else CONSUL_HTTP_TOKEN",
+    doc: "A file with a management token of Consul.",
+  },
+  consulCaFile: { ...FILE, defaultText: "the CAs of Node.js", doc: "The CA of Consul, as PEM." },
+  consulCertFile: { ...FILE, doc: "A client certificate for Consul, as PEM." },
+  consulKeyFile: { ...FILE, doc: "The private key of --consul-cert-file." },
+};
+
+export const FROM_ETCD_SCHEMA: OptionSchema<FromEtcdFlags> = {
+  fromEtcd: {
+    type: "text",
+    placeholder: "URL",
+    settableBy: "flag",
+    doc: "Instead of FILE: one member of a running etcd, whose keys and leases are all copied. With a CA or a certificate, host:port means https.",
+  },
+  follow: {
+    type: "flag",
+    settableBy: "flag",
+    doc: 'Copies while the clients of etcd work, and follows their changes. Once the writers have stopped, type "finish" or send SIGUSR2.',
+  },
+  etcdCaFile: { ...FILE, defaultText: "the CAs of Node.js", doc: "The CA of etcd, as PEM." },
+  etcdCertFile: { ...FILE, doc: "A client certificate for etcd, as PEM." },
+  etcdKeyFile: { ...FILE, doc: "The private key of --etcd-cert-file." },
+  etcdUser: { type: "text", placeholder: "NAME", doc: "A user of etcd that may read all keys." },
+  etcdPasswordFile: { ...FILE, doc: "A file with the password of --etcd-user." },
+  etcdPassword: {
+    type: "text",
+    settableBy: "environment",
+    doc: "Instead of --etcd-password-file.",
+  },
+};
