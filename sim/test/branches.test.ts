@@ -14,7 +14,7 @@ const SEEDS_MAX = 50;
 /** For each file, expressions of the built code. A branch was taken once its expression had a truthy value. */
 const BRANCHES: Readonly<Record<string, readonly string[]>> = {
   "kv/core/pending-state": ["new PackedChanges()", "this.#changes = newer"],
-  "kv/model/changes/packed-changes": ["leaf.splice(THRESHOLDS.leafChangesMax / 2)"],
+  "kv/model/packed-changes": ["leaf.splice(THRESHOLDS.leafChangesMax / 2)"],
   "kv/core/history/history-ahead": [
     "readEach(store, keys, dataKey)",
     "values?.length === keys.length",

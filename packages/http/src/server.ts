@@ -27,7 +27,7 @@ import { metricsOfDialects } from "./dialects/raft-metrics.ts";
 import { registerDialects, servedDialects } from "./dialects/register-dialects.ts";
 import { answerClientError } from "./errors/client-error.ts";
 import { formatSchemaErrors } from "./errors/schema-error.ts";
-import { forwardRoutes } from "./forwarding/forward-routes.ts";
+import { forwardRoutes } from "./forward-routes.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
 import { declareHttpSeries } from "./hooks/http-series.ts";
 import { type DeclaredRoute, RouteTable } from "./hooks/route-table.ts";

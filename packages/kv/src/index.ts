@@ -138,7 +138,7 @@ export type {
   RecordIn,
   TokenRecord,
 } from "./model/auth-command.ts";
-export { ChangeMap, scanThrough } from "./model/changes/change-set.ts";
+export { ChangeMap, scanThrough } from "./model/change-set.ts";
 export type {
   Batch,
   CloseSession,

@@ -15,7 +15,7 @@ export { hasEtcdUsers } from "./core/auth/permissions.ts";
 export { ofAcl } from "./core/auth/required-permission.ts";
 export { readThrottles, type Throttle } from "./core/auth/throttles.ts";
 export { roleNameProblem } from "./core/auth/validate-auth.ts";
-export { readHandOver, readPlacements, zoneProblem } from "./core/autopilot/autopilot-commands.ts";
+export { readHandOver, readPlacements, zoneProblem } from "./core/autopilot-commands.ts";
 export { importCommand } from "./core/backup/imported-state.ts";
 export { isNeededToRead } from "./core/backup/needed-records.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
@@ -71,7 +71,7 @@ export {
   subjectsOfCommand,
   subjectsOfLease,
   subjectsOfRights,
-} from "./core/subjects/subjects.ts";
+} from "./core/subjects.ts";
 export { keyProblem } from "./core/validate-fields.ts";
 export {
   AUTH_RECORDS_MAX,
@@ -94,7 +94,7 @@ export {
   ANONYMOUS_TOKEN,
   BOOTSTRAPPED,
   MANAGEMENT_POLICY,
-} from "./model/consul/acl.ts";
+} from "./model/consul-acl.ts";
 export {
   CONSUL_LIMITS,
   CONSUL_VERBS,
@@ -112,13 +112,13 @@ export {
   NODE_ALIVE_CHECK,
   onlyReads,
   type RestrictedTxn,
-} from "./model/consul/commands.ts";
+} from "./model/consul-command.ts";
 export { eventsKey, isDataKey, isLargeValueKey } from "./model/key-layout.ts";
 export { commonPart, covers, isInside, partsWithin, rangeReaching } from "./model/key-range.ts";
 export type { ConsulFields } from "./model/record.ts";
-export { MEMBER_OWNER, spellingOf } from "./model/registry/records.ts";
+export { MEMBER_OWNER, spellingOf } from "./model/registry-record.ts";
 export type { GrantVerb } from "./model/rights.ts";
 export type { Tally } from "./model/state-store.ts";
-export { THRESHOLDS, type Thresholds } from "./model/tuning/thresholds.ts";
+export { THRESHOLDS, type Thresholds } from "./model/thresholds.ts";
 export { ACL_RULES } from "./wire/auth-codec.ts";
 export { decodeStamp } from "./wire/record-codec.ts";

@@ -29,7 +29,7 @@ export type {
   RegistryCommand,
   RemoveNode,
   Subject,
-} from "./model/registry/commands.ts";
+} from "./model/registry-command.ts";
 export {
   CHECK_STATUSES,
   type Check,
@@ -51,5 +51,5 @@ export {
   type RegistryNode,
   type ServiceName,
   worstOf,
-} from "./model/registry/records.ts";
+} from "./model/registry-record.ts";
 export { CHECK_DEFINITION, REGISTRATION } from "./wire/registry-codec.ts";

@@ -11,7 +11,7 @@ export {
 export { type CallerRights, may, rightsOf } from "./api/caller.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
 export type { RequestTicket } from "./api/kv-service.ts";
-export { folderEnd, keyText } from "./api/load/folders.ts";
+export { folderEnd, keyText } from "./api/load-folders.ts";
 export {
   TRAFFIC_DEPTH_MAX,
   TRAFFIC_MEASURES,
@@ -21,7 +21,7 @@ export {
   type TrafficReport,
   type TrafficRow,
   type UsageRow,
-} from "./api/load/reports.ts";
+} from "./api/load-reports.ts";
 export type {
   ConsulReads,
   ConsulSessionListing,
@@ -33,8 +33,8 @@ export { memberApiOf } from "./api/member/released-service.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
-export { asConsulArchive } from "./backup/archive/consul-archive.ts";
 export { copyBackup, saveBackup } from "./backup/backup-file.ts";
+export { asConsulArchive } from "./backup/consul-archive.ts";
 export { type BackupState, withBackupState } from "./backup/open-backup.ts";
 export {
   type Followed,

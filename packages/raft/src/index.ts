@@ -21,11 +21,11 @@ export type {
   Term,
 } from "./core/identity.ts";
 export { isIdentity } from "./core/identity.ts";
+export { quorumValue } from "./core/joint.ts";
 export type { MembershipChange } from "./core/membership/plan-change.ts";
 export { leaveJoint, planChange } from "./core/membership/plan-change.ts";
 export type { Message, MessageKind, ReadContext } from "./core/message.ts";
 export type { Output, PersistBatch } from "./core/output.ts";
-export { quorumValue } from "./core/quorum/joint.ts";
 export { Raft } from "./core/raft.ts";
 export type { RaftConfig, RaftOptions } from "./core/raft-config.ts";
 export type { PeerProgress, RaftView } from "./core/raft-view.ts";

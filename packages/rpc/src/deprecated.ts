@@ -11,11 +11,7 @@ import type {
   PromiseReply,
 } from "./calls/node-calls.ts";
 import type { RpcConfig } from "./rpc-config.ts";
-import {
-  type RpcServer,
-  type RpcServerOptions,
-  createRpcServer as serve,
-} from "./server/rpc-server.ts";
+import { type RpcServer, type RpcServerOptions, createRpcServer as serve } from "./rpc-server.ts";
 
 /** @deprecated The method of an `AdminRequest` is any string. */
 export type AdminMethod =

@@ -34,4 +34,4 @@ export type { ReceiptBookOptions } from "./receipts/receipt-book.ts";
 export { ReceiptBook } from "./receipts/receipt-book.ts";
 export type { RpcConfig, RpcOptions } from "./rpc-config.ts";
 export { RPC_DEFAULTS, resolveRpcConfig } from "./rpc-config.ts";
-export type { RpcServer, RpcServerOptions } from "./server/rpc-server.ts";
+export type { RpcServer, RpcServerOptions } from "./rpc-server.ts";

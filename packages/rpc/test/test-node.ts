@@ -7,7 +7,7 @@ import { GrpcPeerTransport } from "../src/peers/grpc-peer-transport.ts";
 import { PeerRegistry } from "../src/receipts/peer-registry.ts";
 import { ReceiptBook } from "../src/receipts/receipt-book.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "../src/rpc-config.ts";
-import { createRpcServer, type RpcServer } from "../src/server/rpc-server.ts";
+import { createRpcServer, type RpcServer } from "../src/rpc-server.ts";
 
 export const CLUSTER: ClusterId = "c0000000000000000000000000000001";
 

@@ -1,9 +1,9 @@
-export { parseInTurns } from "./admission/bulk-reading.ts";
-export { type Access, Call } from "./admission/call.ts";
-export { clientAddress, clientNetwork } from "./admission/client-network.ts";
-export { ClientShares, clientShareOf } from "./admission/client-shares.ts";
-export type { ProbeLane } from "./admission/probe-lane.ts";
-export { sniff } from "./admission/sniff.ts";
+export { parseInTurns } from "./limits/bulk-reading.ts";
+export { type Access, Call } from "./limits/call.ts";
+export { clientAddress, clientNetwork } from "./limits/client-network.ts";
+export { ClientShares, clientShareOf } from "./limits/client-shares.ts";
+export type { ProbeLane } from "./limits/probe-lane.ts";
+export { sniff } from "./limits/sniff.ts";
 export type { LockRequest } from "./locks/lock-waiter.ts";
 export { MemoryBudget } from "./memory/memory-budget.ts";
 export { standbyMetrics } from "./metrics/disk-series.ts";

@@ -1,23 +1,7 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
-export { withoutReading } from "./admission/bulk-reading.ts";
-export { CallSlots, ClientCounts } from "./admission/call-slots.ts";
-export { drainHttp1, drainOf } from "./admission/certificate-drain.ts";
-export {
-  ADDRESS_PREFIX,
-  addressCaller,
-  clientAddress,
-  clientNetwork,
-} from "./admission/client-network.ts";
-export { Connections, QUIET_MS } from "./admission/connections.ts";
-export {
-  BACKLOG,
-  Listener,
-  type ListenerParts,
-  listenOn,
-  type Newcomer,
-} from "./admission/listener.ts";
-export type { RateLimit } from "./admission/rate-limiter.ts";
+export type { Applicant } from "./admission/admission.ts";
+export { mergeRows, sumOfRows } from "./admission/heavy-hitters.ts";
 export type { CallEnd } from "./audit/auditor.ts";
 export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
 export type { Passwords } from "./auth/passwords.ts";
@@ -31,11 +15,27 @@ export {
 } from "./context/request-context.ts";
 export { isAgentsOwn, type Route, type RouteKind } from "./context/route.ts";
 export { openBackup } from "./http/bodies/send-backup.ts";
+export { withoutReading } from "./limits/bulk-reading.ts";
+export { CallSlots, ClientCounts } from "./limits/call-slots.ts";
+export { drainHttp1, drainOf } from "./limits/certificate-drain.ts";
+export {
+  ADDRESS_PREFIX,
+  addressCaller,
+  clientAddress,
+  clientNetwork,
+} from "./limits/client-network.ts";
+export { Connections, QUIET_MS } from "./limits/connections.ts";
+export {
+  BACKLOG,
+  Listener,
+  type ListenerParts,
+  listenOn,
+  type Newcomer,
+} from "./limits/listener.ts";
+export type { RateLimit } from "./limits/rate-limiter.ts";
 export type { Channel } from "./memory/memory-pool.ts";
 export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
-export type { Applicant } from "./requests/admission.ts";
-export { mergeRows, sumOfRows } from "./requests/heavy-hitters.ts";
 export type { Built, LongResponse, ResponsePlan } from "./responses/long-responses.ts";
 export { type ListSource, PagedList } from "./responses/paged-list.ts";
 export { PAGE_BYTES, type ResponseMemory } from "./responses/response-memory.ts";

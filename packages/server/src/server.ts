@@ -10,21 +10,21 @@ import {
   type WatchRequest,
 } from "@caucus/node";
 import { type MemberApi, memberApiOf, rightsOf, standingOf } from "@caucus/node/internal";
-import type { Call } from "./admission/call.ts";
-import { HostNames } from "./admission/host-names.ts";
-import { ProbeLane } from "./admission/probe-lane.ts";
-import { RateLimiter } from "./admission/rate-limiter.ts";
+import { Admission } from "./admission/admission.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
 import { Authenticator } from "./auth/authenticator.ts";
 import { followExpiry } from "./auth/credential-expiry.ts";
 import { Passwords } from "./auth/passwords.ts";
 import { type RequestContext, STOPPING } from "./context/request-context.ts";
+import type { Call } from "./limits/call.ts";
+import { HostNames } from "./limits/host-names.ts";
+import { ProbeLane } from "./limits/probe-lane.ts";
+import { RateLimiter } from "./limits/rate-limiter.ts";
 import { LockWaits } from "./locks/lock-waits.ts";
 import { type Budgets, createBudgets, REQUEST_BYTES_MAX } from "./memory/budgets.ts";
 import { Exporter } from "./metrics/exporter.ts";
 import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } from "./options.ts";
-import { Admission } from "./requests/admission.ts";
 import { LongResponses } from "./responses/long-responses.ts";
 import { LargeMessages } from "./streams/large-messages.ts";
 import { type WatchOutlet, WatchStream } from "./streams/watch-stream.ts";

@@ -58,6 +58,6 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "consul: session renewed behind the unapplied failure of its check",
-    kv("core/subjects/subjects", "ofNode(node), ...checks]", "ofNode(node)]"),
+    kv("core/subjects", "ofNode(node), ...checks]", "ofNode(node)]"),
   ),
 ];

@@ -43,7 +43,7 @@ const ELECTION: readonly Mutant[] = [
   mutant(
     "vote counted from outside the configuration",
     raft(
-      "core/quorum/joint",
+      "core/joint",
       "for (const key of keys) {\n        const vote = votes.get(key);",
       "for (const vote of votes.values()) {",
     ),
@@ -226,7 +226,7 @@ const MEMBERSHIP: readonly Mutant[] = [
   mutant(
     "joint rule replaced by the new majority alone",
     raft(
-      "core/quorum/joint",
+      "core/joint",
       "majorityValue(configuration.outgoing, reached)",
       "Number.POSITIVE_INFINITY",
     ),
@@ -234,7 +234,7 @@ const MEMBERSHIP: readonly Mutant[] = [
   mutant(
     "joint vote won by the new majority alone",
     raft(
-      "core/quorum/joint",
+      "core/joint",
       "const outgoing = majorityVote(configuration.outgoing, votes);",
       "const outgoing = incoming;",
     ),
@@ -242,7 +242,7 @@ const MEMBERSHIP: readonly Mutant[] = [
   mutant(
     "learner counted in the quorum",
     raft(
-      "core/quorum/joint",
+      "core/joint",
       "majorityValue(configuration.voters, reached)",
       "majorityValue([...configuration.voters, ...configuration.learners], reached)",
     ),

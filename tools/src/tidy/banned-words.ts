@@ -51,7 +51,8 @@ const BANS: readonly Ban[] = [
   },
   {
     words: /\bprocess\.env\b/g,
-    isBannedIn: (path) => !/^(packages\/(cli|cli-base|daemon|base\/testing)|tools|e2e)\//.test(path),
+    isBannedIn: (path) =>
+      !/^(packages\/(cli|cli-base|daemon|base\/testing)|tools|e2e)\//.test(path),
     reason: "only the packages of the caucus command read the environment",
   },
   {

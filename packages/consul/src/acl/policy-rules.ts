@@ -4,7 +4,7 @@
  */
 import { ACL_LIMITS, ACL_RESOURCES, type AclLevel, type AclRule } from "@caucus/kv/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
-import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../hcl/parse-hcl.ts";
+import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../parse-hcl.ts";
 
 /** Consul's own log warns of larger entries. */
 export const POLICY_BYTES_MAX: number = 512 * 1_024;

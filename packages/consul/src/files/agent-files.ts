@@ -12,7 +12,7 @@ import {
 } from "@caucus/registry";
 import { type AttachedCheck, checksProblem, nodeChecksMax } from "@caucus/registry/internal";
 import { quote } from "@caucus/server/internal/http";
-import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../hcl/parse-hcl.ts";
+import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../parse-hcl.ts";
 import { AGENT_SETTINGS } from "./agent-settings.ts";
 import { type HeldCheck, withUniqueIds } from "./check-ids.ts";
 import {

@@ -4,7 +4,7 @@ import { parseAddress, parseIp } from "@caucus/base";
 import { type Check, newCheck, type Registration, registrationProblem } from "@caucus/registry";
 import { checksProblem, TIME_MS_MAX } from "@caucus/registry/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
-import { blocksOf, HclBlock, type HclValue } from "../hcl/parse-hcl.ts";
+import { blocksOf, HclBlock, type HclValue } from "../parse-hcl.ts";
 import { checkedId, readCheck, readRegistration, required } from "../writes/definitions.ts";
 import { Fields, keyOf } from "../writes/fields.ts";
 

@@ -16,7 +16,7 @@ import { TOKEN } from "../wire/lock-codec.ts";
 import { AUTH_COMMANDS } from "./auth/auth-commands.ts";
 import { onKeys, type RequiredPermission } from "./auth/required-permission.ts";
 import { THROTTLE_COMMANDS } from "./auth/throttles.ts";
-import { AUTOPILOT_COMMANDS } from "./autopilot/autopilot-commands.ts";
+import { AUTOPILOT_COMMANDS } from "./autopilot-commands.ts";
 import { BACKUP_COMMANDS } from "./backup/backup-status.ts";
 import { CLIENT_ADDRESS_COMMANDS } from "./client-addresses.ts";
 import {

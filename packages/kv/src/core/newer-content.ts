@@ -1,7 +1,7 @@
 /** What a command of an older kind may hold only from a later state level on. */
 import type { AuthRecord, AuthTable } from "../model/auth-command.ts";
 import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
-import type { Check } from "../model/registry/records.ts";
+import type { Check } from "../model/registry-record.ts";
 import {
   isServiceVerb,
   OLD_GRANTS_MAX,

@@ -1,8 +1,8 @@
 import { latin1, type Steps } from "@caucus/base";
-import { ChangeMap, scanThrough } from "../model/changes/change-set.ts";
-import { PackedChanges } from "../model/changes/packed-changes.ts";
+import { ChangeMap, scanThrough } from "../model/change-set.ts";
 import { COUNTERS_KEY } from "../model/key-layout.ts";
 import type { KeyRange } from "../model/key-range.ts";
+import { PackedChanges } from "../model/packed-changes.ts";
 import type { StateCounters } from "../model/state-records.ts";
 import {
   type ChangeSet,
@@ -12,7 +12,7 @@ import {
   type StateReader,
   type StateRecord,
 } from "../model/state-store.ts";
-import { THRESHOLDS } from "../model/tuning/thresholds.ts";
+import { THRESHOLDS } from "../model/thresholds.ts";
 import { countersIn, countersRecord } from "../wire/state-codec.ts";
 import type { SpaceMeter } from "./space/space-meter.ts";
 

@@ -1,5 +1,5 @@
 /** The records that say who may do what, and the commands on them. They exist since state level 5. */
-import type { AclAlias, AclRecord } from "./consul/acl.ts";
+import type { AclAlias, AclRecord } from "./consul-acl.ts";
 import type { RoleRecord } from "./rights.ts";
 
 /** Maximum number of tokens, roles, users and records of Consul's ACLs together; below state level 11, the second. */

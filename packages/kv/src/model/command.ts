@@ -1,8 +1,8 @@
 import type { AuthCommand } from "./auth-command.ts";
-import type { ConsulCommand } from "./consul/commands.ts";
+import type { ConsulCommand } from "./consul-command.ts";
 import type { LeaseCommand } from "./lease-command.ts";
 import type { FencingToken, LockCommand } from "./lock-command.ts";
-import type { RegistryCommand } from "./registry/commands.ts";
+import type { RegistryCommand } from "./registry-command.ts";
 import type { Principal } from "./rights.ts";
 import type { SetBackupStatus } from "./state-records.ts";
 import type { Comparison, Txn } from "./txn.ts";

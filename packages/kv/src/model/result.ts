@@ -1,7 +1,7 @@
 /** What commands answer. */
 
 import { assertNever } from "@caucus/base";
-import type { ConsulTxnResult } from "./consul/commands.ts";
+import type { ConsulTxnResult } from "./consul-command.ts";
 import type { ClaimResult } from "./lock-command.ts";
 import type { KeyEntry, KeyRecord } from "./record.ts";
 

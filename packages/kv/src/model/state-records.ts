@@ -1,5 +1,5 @@
 /** The records of the state other than the users' keys. `wire/state-codec.ts` encodes them. */
-import type { ConsulSession } from "./consul/commands.ts";
+import type { ConsulSession } from "./consul-command.ts";
 
 /** The last log entry whose effects are in the state. Both numbers are 0 in an empty state. */
 export interface AppliedPosition {

@@ -20,7 +20,7 @@ import {
   type AclAlias,
   type AclRecord,
   type AclRule,
-} from "../model/consul/acl.ts";
+} from "../model/consul-acl.ts";
 import {
   ALL_VERBS,
   type KeyGrant,

@@ -1,7 +1,7 @@
 /** Encodes and decodes leases (see docs/wire/kv.md). */
 import { ONLY_KEY_BYTES_MAX } from "../model/lease-command.ts";
 import type { LeaseRecord } from "../model/state-records.ts";
-import { CONSUL_SESSION } from "./consul/consul-codec.ts";
+import { CONSUL_SESSION } from "./consul-codec.ts";
 import {
   bytesField,
   type Fields,

@@ -1,6 +1,6 @@
 /** Encodes and decodes principals (see docs/wire/kv.md). A new kind needs a new state level. */
 import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import { ANONYMOUS } from "../model/consul/acl.ts";
+import { ANONYMOUS } from "../model/consul-acl.ts";
 import {
   isUserName,
   NAME_BYTES_MAX,

@@ -9,7 +9,7 @@ import {
   type StoredRecord,
   withValue,
 } from "../model/record.ts";
-import { CONSUL_FIELDS } from "./consul/consul-codec.ts";
+import { CONSUL_FIELDS } from "./consul-codec.ts";
 import { readFormatVersion, textField } from "./field-codec.ts";
 
 /** Records stay in the cache of reads, or in a store in memory. */

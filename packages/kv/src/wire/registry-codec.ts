@@ -1,6 +1,6 @@
 /** The bytes of the registry's records, and of the parts of its commands (see docs/wire/kv.md). */
 
-import type { CheckReport, Subject } from "../model/registry/commands.ts";
+import type { CheckReport, Subject } from "../model/registry-command.ts";
 import {
   CHECK_STATUSES,
   CHECK_TYPES,
@@ -18,7 +18,7 @@ import {
   type RegistryNode,
   type ServiceName,
   type TaggedAddress,
-} from "../model/registry/records.ts";
+} from "../model/registry-record.ts";
 import {
   atMost,
   BOOLEAN,

@@ -3,7 +3,7 @@
  * node that forwarded the command.
  */
 import { OPERATIONS_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
-import { CONSUL_FAILURES, type ConsulOutcome } from "../model/consul/commands.ts";
+import { CONSUL_FAILURES, type ConsulOutcome } from "../model/consul-command.ts";
 import type { KeyEntry, KeyRecord } from "../model/record.ts";
 import type { CommandResult, OperationResult, RefusedResult } from "../model/result.ts";
 import { TRANSACT_DEPTH_MAX } from "../model/txn.ts";

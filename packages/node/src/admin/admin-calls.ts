@@ -27,7 +27,7 @@ import {
   TRAFFIC_MEASURES,
   TRAFFIC_ROWS_MAX,
   type TrafficQuery,
-} from "../api/load/reports.ts";
+} from "../api/load-reports.ts";
 import type { MemberReport } from "../api/member-report.ts";
 import type {
   ComparedHashes,

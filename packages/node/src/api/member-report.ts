@@ -1,5 +1,5 @@
 import type { DiskState } from "@caucus/storage";
-import type { TrafficReport } from "./load/reports.ts";
+import type { TrafficReport } from "./load-reports.ts";
 
 export interface MemberEvent {
   /** By the wall clock of the member that tells it. */

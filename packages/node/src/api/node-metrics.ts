@@ -1,7 +1,7 @@
 import type { DriverCounts, EntryStages, LogIndex } from "@caucus/raft";
 import type { GrpcPeerTransport, RpcConnectionCounts } from "@caucus/rpc";
 import type { DiskReading, StorageCounts } from "@caucus/storage";
-import type { TrafficQuery, TrafficReport } from "./load/reports.ts";
+import type { TrafficQuery, TrafficReport } from "./load-reports.ts";
 
 /** Receives timings, once per batch and never per entry. Callbacks must return quickly. */
 export interface NodeObserver {

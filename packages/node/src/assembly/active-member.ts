@@ -1,4 +1,4 @@
-import type { TrafficQuery } from "../api/load/reports.ts";
+import type { TrafficQuery } from "../api/load-reports.ts";
 import type { MemberReport } from "../api/member-report.ts";
 import { LeaseKeeper } from "../leases/lease-keeper.ts";
 import { endsLargeLease } from "../leases/lease-reads.ts";

@@ -59,7 +59,7 @@ import type {
   LeaseReading,
   LeaseRenewal,
 } from "../api/lease-service.ts";
-import type { TrafficQuery } from "../api/load/reports.ts";
+import type { TrafficQuery } from "../api/load-reports.ts";
 import { OWN_SERVICES } from "../api/member/member-api.ts";
 import type { MemberSurvey } from "../api/member-report.ts";
 import { checkLease, leaseListing, leaseReading, unknownLease } from "../leases/lease-reads.ts";
@@ -90,7 +90,7 @@ import { checkWatch } from "../watch/watch-events.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
 import { Administration } from "./administration.ts";
-import type { ConnectedNode } from "./phases/connected-node.ts";
+import type { ConnectedNode } from "./connected-node.ts";
 
 /** Shorter than the time that load balancers usually give a health check. */
 const LEADERSHIP_TIMEOUT_MS = 1_000;

@@ -9,7 +9,7 @@ import type {
 } from "@caucus/rpc";
 import { reportedLevel } from "../upkeep/state-level/level-hold.ts";
 import type { ActiveMember } from "./active-member.ts";
-import type { LocalNode } from "./phases/local-node.ts";
+import type { LocalNode } from "./local-node.ts";
 
 /** Creates the handler for all calls from other nodes, except Raft messages. */
 export function createNodeCallHandler(

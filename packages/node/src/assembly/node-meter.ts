@@ -7,7 +7,7 @@ import type { RaftMember } from "../replica/raft-member.ts";
 import { tableUsageOf } from "../upkeep/table-monitor.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
-import type { ConnectedNode } from "./phases/connected-node.ts";
+import type { ConnectedNode } from "./connected-node.ts";
 
 /** A report needs three parts of a member. Release 0.3.0 took a whole one, which stays allowed. */
 type ReportedMember = Pick<ActiveMember, "events" | "raft" | "state"> &

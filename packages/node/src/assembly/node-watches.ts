@@ -2,7 +2,7 @@ import { CaucusError } from "@caucus/base";
 import { readStateLevel, STATE_LEVEL, type StateReader } from "@caucus/kv";
 import { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
-import type { LocalNode } from "./phases/local-node.ts";
+import type { LocalNode } from "./local-node.ts";
 
 /** How often watches are looked after, in ms. */
 const BEAT_MS = 1_000;

@@ -15,8 +15,8 @@ import { LateCall } from "../runtime/late-call.ts";
 import { withinRoom } from "../upkeep/disk/within-room.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
 import { type ActiveMember, createActiveMember } from "./active-member.ts";
+import type { ConnectedNode } from "./connected-node.ts";
 import type { NodeMeter } from "./node-meter.ts";
-import type { ConnectedNode } from "./phases/connected-node.ts";
 import type { NodeRegistryHost } from "./registry-host.ts";
 
 /** The services that Raft reports to. They are built after the runner, and before Raft starts. */

@@ -16,8 +16,8 @@ import {
 import { openMemoryStorage } from "@caucus/storage";
 import { assertDamageIsFound, frameOffsets, inPieces } from "../../testing/backup-damage.ts";
 import { encodePages } from "../readers/backup-pages.ts";
-import { asConsulArchive } from "./archive/consul-archive.ts";
 import { type BackupManifest, encodeFrame, formatAt, magicOf } from "./backup-format.ts";
+import { asConsulArchive } from "./consul-archive.ts";
 import { readBackup } from "./read-backup.ts";
 import { restoreInto } from "./restore-backup.ts";
 import { writeBackup } from "./write-backup.ts";

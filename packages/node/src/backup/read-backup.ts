@@ -10,7 +10,6 @@ import {
   type StateRecord,
 } from "@caucus/kv";
 import { type Fields, parseJson, problemWith } from "../admin/json-fields.ts";
-import { unwrapped } from "./archive/consul-archive.ts";
 import {
   type BackupManifest,
   type BackupTrailer,
@@ -18,6 +17,7 @@ import {
   TRAILER_FIELDS,
 } from "./backup-format.ts";
 import { decompress } from "./compression.ts";
+import { unwrapped } from "./consul-archive.ts";
 import { FrameReader } from "./frame-reader.ts";
 
 export interface BackupSummary extends BackupManifest, BackupTrailer {

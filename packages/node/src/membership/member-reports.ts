@@ -3,7 +3,7 @@
 import { CaucusError } from "@caucus/base";
 import { type Configuration, EMPTY_CONFIGURATION } from "@caucus/raft";
 import { askMember } from "../admin/ask-member.ts";
-import type { TrafficQuery } from "../api/load/reports.ts";
+import type { TrafficQuery } from "../api/load-reports.ts";
 import type { MemberEvent, MemberReport, MemberSurvey } from "../api/member-report.ts";
 import type { MemberContext } from "../upkeep/member-job.ts";
 

@@ -1,8 +1,8 @@
 import { encodeUtf8 } from "@caucus/base";
 import { prefixEnd } from "@caucus/kv";
 import { visitRecordSizes } from "@caucus/kv/internal";
-import { folderEnd, keyText } from "../api/load/folders.ts";
-import type { KeyUsage, UsageQuery, UsageRow } from "../api/load/reports.ts";
+import { folderEnd, keyText } from "../api/load-folders.ts";
+import type { KeyUsage, UsageQuery, UsageRow } from "../api/load-reports.ts";
 import type { ReadTask } from "../runtime/readers.ts";
 
 /** N250: sums keys and history by prefix. Its memory depends on `limit`, and not on the number of prefixes. */

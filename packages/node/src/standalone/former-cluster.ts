@@ -6,7 +6,7 @@
 import { CaucusError, parseAddress, printable, putNewest } from "@caucus/base";
 import { type ClusterId, MEMBERS_MAX, type Member, type MemberKey } from "@caucus/raft";
 import { type NodeCalls, RPC_DEFAULTS } from "@caucus/rpc";
-import type { LocalNode } from "../assembly/phases/local-node.ts";
+import type { LocalNode } from "../assembly/local-node.ts";
 import { writeMemory } from "../membership/join/intention.ts";
 
 /** Within this time, a running member dials an address that has just begun to listen. */

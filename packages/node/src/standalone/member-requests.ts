@@ -6,7 +6,7 @@ import { OptionProblems } from "@caucus/base";
 import { type MemberKey, memberOf, type RaftDriver, type ReadOutcome } from "@caucus/raft";
 import { copyBytes } from "@caucus/raft/internal";
 import type { ForwardedReply, ForwardedWrite, NodeCalls, WriteReply } from "@caucus/rpc";
-import type { LocalNode } from "../assembly/phases/local-node.ts";
+import type { LocalNode } from "../assembly/local-node.ts";
 import { replyOfProposal } from "../requests/write-reply.ts";
 import { AppliedResults } from "./applied-results.ts";
 import { type ChangeKind, planMemberChange } from "./member-change.ts";

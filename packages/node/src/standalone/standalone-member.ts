@@ -13,8 +13,8 @@ import {
   RaftDriver,
 } from "@caucus/raft";
 import type { AdminReply, JoinReply, JoinRequest, NodeCallHandler } from "@caucus/rpc";
+import type { LocalNode } from "../assembly/local-node.ts";
 import { createNodeCallHandler } from "../assembly/node-call-handler.ts";
-import type { LocalNode } from "../assembly/phases/local-node.ts";
 import { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
 import { introduce } from "../membership/introduction.ts";
 import { readPromise } from "../membership/join/intention.ts";

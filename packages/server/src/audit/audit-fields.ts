@@ -3,7 +3,7 @@ import { withoutSecrets } from "@caucus/base";
 import { type RequiredPermission, simplify } from "@caucus/node";
 import { rightsOf, standingOf } from "@caucus/node/internal";
 import type { AuditEvent } from "@caucus/security";
-import type { Call } from "../admission/call.ts";
+import type { Call } from "../limits/call.ts";
 
 const RESOURCES_MAX = 128;
 const KEY_CHARACTERS_MAX = 256;

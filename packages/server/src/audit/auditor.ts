@@ -2,7 +2,7 @@ import { CaucusError } from "@caucus/base";
 import { type CheckedCaller, GRAVE_RIGHTS, type KeyUse } from "@caucus/node";
 import { rightsOf } from "@caucus/node/internal";
 import type { AuditEvent, AuditLevel, AuditLog } from "@caucus/security";
-import type { Access, Call } from "../admission/call.ts";
+import type { Access, Call } from "../limits/call.ts";
 import { eventOf, keyText, resourcesOf, withoutPasswords } from "./audit-fields.ts";
 
 /** Anybody can cause a refusal, so its line is kept short. */

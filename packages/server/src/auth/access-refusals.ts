@@ -1,9 +1,9 @@
 import type { CaucusError } from "@caucus/base";
 import { rightsOf } from "@caucus/node/internal";
 import { JWT_REFUSALS } from "@caucus/security";
-import type { Access, Call } from "../admission/call.ts";
-import { drainOf } from "../admission/certificate-drain.ts";
 import type { Auditor } from "../audit/auditor.ts";
+import type { Access, Call } from "../limits/call.ts";
+import { drainOf } from "../limits/certificate-drain.ts";
 import { RefusedClients } from "./refused-clients.ts";
 
 const FAILURES: readonly string[] = [

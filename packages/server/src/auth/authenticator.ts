@@ -15,9 +15,9 @@ import {
   toHave,
 } from "@caucus/node";
 import { identityOf, type JwtVerifier, type NodeSecurity } from "@caucus/security";
-import type { Arrival, Call } from "../admission/call.ts";
-import { clientNetwork } from "../admission/client-network.ts";
 import type { Auditor } from "../audit/auditor.ts";
+import type { Arrival, Call } from "../limits/call.ts";
+import { clientNetwork } from "../limits/client-network.ts";
 import type { AccessRefusals } from "./access-refusals.ts";
 import { type BadCredential, credentialOf } from "./credentials.ts";
 

@@ -6,7 +6,7 @@ import { expiryOf, type Permissions, type Principal } from "@caucus/kv";
 import { type AccessControl, type Caller, CheckedCaller, USER_PREFIXES } from "@caucus/node";
 import { EXPIRY_WARNING_MS_MAX } from "@caucus/node/internal";
 import { identityOf } from "@caucus/security";
-import type { Call } from "../admission/call.ts";
+import type { Call } from "../limits/call.ts";
 
 /** Programs that renew credentials do so before this share of the lifetime is left. */
 const WARNING_SHARE = 1 / 6;

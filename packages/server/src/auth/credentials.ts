@@ -19,7 +19,7 @@ import {
   type VerifiedJwt,
 } from "@caucus/security";
 import { readSignInToken } from "@caucus/security/internal";
-import type { Arrival } from "../admission/call.ts";
+import type { Arrival } from "../limits/call.ts";
 
 /** Why a credential is of no use, whatever the state says. */
 export interface BadCredential {

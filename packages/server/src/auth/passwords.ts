@@ -7,9 +7,9 @@ import { type AccessControl, isUserName, type RecordIn, USER_PREFIXES } from "@c
 import { aclPrincipalOf } from "@caucus/node/internal";
 import type { NodeSecurity } from "@caucus/security";
 import { createSignInToken, hashPassword, isPasswordOf } from "@caucus/security/internal";
-import type { Call } from "../admission/call.ts";
-import { clientNetwork } from "../admission/client-network.ts";
 import type { Auditor } from "../audit/auditor.ts";
+import type { Call } from "../limits/call.ts";
+import { clientNetwork } from "../limits/client-network.ts";
 import type { AccessRefusals } from "./access-refusals.ts";
 import { isTokenText } from "./credentials.ts";
 

@@ -8,10 +8,10 @@ import {
   rightsOf,
   type Standing,
 } from "@caucus/node/internal";
-import type { Call } from "../admission/call.ts";
-import { drainOf } from "../admission/certificate-drain.ts";
-import { addressCaller, clientNetwork } from "../admission/client-network.ts";
-import type { RateLimit } from "../admission/rate-limiter.ts";
+import type { Call } from "../limits/call.ts";
+import { drainOf } from "../limits/certificate-drain.ts";
+import { addressCaller, clientNetwork } from "../limits/client-network.ts";
+import type { RateLimit } from "../limits/rate-limiter.ts";
 import type { Budgets, BudgetUse } from "../memory/budgets.ts";
 import type { Channel } from "../memory/memory-pool.ts";
 import { Reservation } from "../memory/reservation.ts";

@@ -1,4 +1,4 @@
-import type { Access } from "../admission/call.ts";
+import type { Access } from "../limits/call.ts";
 
 /**
  * - `probe`: a health check, or metrics.

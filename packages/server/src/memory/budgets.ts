@@ -1,7 +1,7 @@
 import type { Logger } from "@caucus/base";
 import { MEMORY } from "@caucus/base/internal";
 import type { Standing } from "@caucus/node/internal";
-import { clientShareOf } from "../admission/client-shares.ts";
+import { clientShareOf } from "../limits/client-shares.ts";
 import { MemoryBudget } from "./memory-budget.ts";
 
 const MIB = 1_024 * 1_024;

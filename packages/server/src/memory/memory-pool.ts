@@ -1,5 +1,5 @@
 import { ByteBudget, type Logger } from "@caucus/base";
-import { clientNetwork } from "../admission/client-network.ts";
+import { clientNetwork } from "../limits/client-network.ts";
 
 /** Minimum time between two log messages, in ms. */
 const LOG_EVERY_MS = 10_000;

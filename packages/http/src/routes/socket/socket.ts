@@ -1,6 +1,6 @@
 import { socketSchema } from "@caucus/api";
 import type { FastifyRequest } from "fastify";
-import { whyUnserved } from "../../forwarding/forward-routes.ts";
+import { whyUnserved } from "../../forward-routes.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { askForUpgrade } from "../../websockets/accept-websockets.ts";
 import { SOCKET_PATH } from "../../websockets/upgradable-request.ts";

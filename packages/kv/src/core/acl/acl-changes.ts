@@ -1,6 +1,6 @@
 /** What a put or a deletion does for a record of Consul's ACLs, beyond storing it. */
 import { DecodeError } from "@caucus/base";
-import { ACL_LIMITS, type AclRecord, ANONYMOUS_TOKEN } from "../../model/consul/acl.ts";
+import { ACL_LIMITS, type AclRecord, ANONYMOUS_TOKEN } from "../../model/consul-acl.ts";
 import { authKey } from "../../model/key-layout.ts";
 import { ACL_RULES, AUTH_RECORD } from "../../wire/auth-codec.ts";
 import { readAuthRecord } from "../auth/auth-records.ts";

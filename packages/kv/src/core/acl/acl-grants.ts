@@ -1,5 +1,5 @@
 /** K142: what the rules of a token of Consul allow, in the terms of all APIs. */
-import type { AclAccess, AclResource } from "../../model/consul/acl.ts";
+import type { AclAccess, AclResource } from "../../model/consul-acl.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { GrantVerb, Right } from "../../model/rights.ts";
 import { type AclRights, aclAllows } from "./acl-rights.ts";

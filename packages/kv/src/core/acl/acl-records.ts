@@ -8,7 +8,7 @@ import {
   ANONYMOUS_TOKEN,
   MANAGEMENT_POLICY,
   READ_ONLY_POLICY,
-} from "../../model/consul/acl.ts";
+} from "../../model/consul-acl.ts";
 import type { PointReader } from "../../model/state-store.ts";
 import { ACL_RULES } from "../../wire/auth-codec.ts";
 import { readAuthRecord } from "../auth/auth-records.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { ACL_LEVELS, type AclRule } from "../../model/consul/acl.ts";
+import { ACL_LEVELS, type AclRule } from "../../model/consul-acl.ts";
 import { aclAllows, aclRightsOf } from "./acl-rights.ts";
 
 const namesOf = (...letters: string[]) =>

@@ -7,9 +7,9 @@ import {
   type AclLevel,
   type AclResource,
   type AclRule,
-} from "../../model/consul/acl.ts";
+} from "../../model/consul-acl.ts";
 import { compareBytes, covers, type KeyRange, keyAfter, prefixEnd } from "../../model/key-range.ts";
-import { foldCase } from "../../model/registry/records.ts";
+import { foldCase } from "../../model/registry-record.ts";
 
 type Ranges = Readonly<Record<AclAccess, readonly KeyRange[]>>;
 

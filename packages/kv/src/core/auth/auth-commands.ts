@@ -11,7 +11,7 @@ import {
   type UserRecord,
 } from "../../model/auth-command.ts";
 import { OPERATIONS_MAX } from "../../model/command.ts";
-import { ACL_LIMITS } from "../../model/consul/acl.ts";
+import { ACL_LIMITS } from "../../model/consul-acl.ts";
 import { authKey } from "../../model/key-layout.ts";
 import type { RoleRecord } from "../../model/rights.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";

@@ -1,7 +1,7 @@
 /** Finds the claims to locks, and Consul's sessions, whose owners could not make them any more. */
 
-import { ACL_USER_PREFIX } from "../../model/consul/acl.ts";
-import { type ConsulCommand, leaseOfSession } from "../../model/consul/commands.ts";
+import { ACL_USER_PREFIX } from "../../model/consul-acl.ts";
+import { type ConsulCommand, leaseOfSession } from "../../model/consul-command.ts";
 import { leaseId, PLACE_BOUNDS, placeLock } from "../../model/key-layout.ts";
 import { keyAfter } from "../../model/key-range.ts";
 import { LOCK_NAME_BYTES_MAX, type ReleaseLock } from "../../model/lock-command.ts";

@@ -3,7 +3,7 @@
  * stronger credential, or with rights that have ended since.
  */
 import type { Steps } from "@caucus/base";
-import { leaseOfSession } from "../../model/consul/commands.ts";
+import { leaseOfSession } from "../../model/consul-command.ts";
 import { covers, keyAfter, rangeReaching } from "../../model/key-range.ts";
 import type { Verb } from "../../model/rights.ts";
 import { heldBytes, type StateReader } from "../../model/state-store.ts";

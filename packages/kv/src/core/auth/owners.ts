@@ -1,7 +1,7 @@
 /** K83: a lease or a session belongs to the user that has asked for it. */
 import { assert, type Steps } from "@caucus/base";
 import type { Command } from "../../model/command.ts";
-import type { RestrictedTxn } from "../../model/consul/commands.ts";
+import type { RestrictedTxn } from "../../model/consul-command.ts";
 import { type Principal, ROLES_MAX } from "../../model/rights.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";

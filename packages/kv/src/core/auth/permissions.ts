@@ -1,7 +1,7 @@
 /** Finds out what a principal may do, by adding up its roles. */
 import { assertNever } from "@caucus/base";
 import { ETCD_USERS, type TokenRecord } from "../../model/auth-command.ts";
-import { ACL_USER_PREFIX, type AclRecord } from "../../model/consul/acl.ts";
+import { ACL_USER_PREFIX, type AclRecord } from "../../model/consul-acl.ts";
 import { compareBytes, endsLater, type KeyRange } from "../../model/key-range.ts";
 import {
   ALL_VERBS,

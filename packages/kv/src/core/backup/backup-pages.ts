@@ -2,7 +2,7 @@ import { ByteWriter } from "@caucus/base";
 import { historyRevision, isDataKey, userKey } from "../../model/key-layout.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { StateReader, StateRecord, StateSnapshot } from "../../model/state-store.ts";
-import { CONSUL_FIELDS } from "../../wire/consul/consul-codec.ts";
+import { CONSUL_FIELDS } from "../../wire/consul-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecords, type StoredEntry } from "../keys/key-records.ts";
 import { readCounters } from "../state-meta.ts";

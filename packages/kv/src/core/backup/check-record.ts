@@ -9,7 +9,7 @@ import {
 import { compareBytes } from "../../model/key-range.ts";
 import type { PointReader, StateRecord } from "../../model/state-store.ts";
 import { AUTH_RECORD, HOLDINGS_RECORD } from "../../wire/auth-codec.ts";
-import { LOCK_DELAY_RECORD } from "../../wire/consul/consul-codec.ts";
+import { LOCK_DELAY_RECORD } from "../../wire/consul-codec.ts";
 import { decodeLease } from "../../wire/lease-codec.ts";
 import { PLACE_RECORD, QUEUE_RECORD } from "../../wire/lock-codec.ts";
 import { decodeEvents, decodeStoredRecord } from "../../wire/record-codec.ts";
@@ -17,7 +17,7 @@ import { decodeSession } from "../../wire/session-codec.ts";
 import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readQuotas } from "../auth/quota-records.ts";
 import { readThrottles } from "../auth/throttles.ts";
-import { readHandOver } from "../autopilot/autopilot-commands.ts";
+import { readHandOver } from "../autopilot-commands.ts";
 import { readConsulHead } from "../consul/session-records.ts";
 import { readRetention } from "../history/retention.ts";
 import { readLastUndated } from "../history/revision-dates.ts";

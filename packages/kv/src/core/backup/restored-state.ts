@@ -1,7 +1,7 @@
 /** Turns the state of one cluster into the first state of another. */
 
 import { AUTH_RECORDS_MAX } from "../../model/auth-command.ts";
-import { ANONYMOUS_TOKEN, BOOTSTRAPPED } from "../../model/consul/acl.ts";
+import { ANONYMOUS_TOKEN, BOOTSTRAPPED } from "../../model/consul-acl.ts";
 import {
   BACKUPS_KEY,
   CLIENT_ADDRESSES_KEY,

@@ -12,12 +12,12 @@ import {
   leaseOfSession,
   NODE_ALIVE_CHECK,
   storesValue,
-} from "../../model/consul/commands.ts";
-import type { Check } from "../../model/registry/records.ts";
+} from "../../model/consul-command.ts";
+import type { Check } from "../../model/registry-record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
 import { heldBytes } from "../../model/state-store.ts";
-import { CONSUL_OPERATIONS, CONSUL_SESSION, CONSUL_TEXT } from "../../wire/consul/consul-codec.ts";
+import { CONSUL_OPERATIONS, CONSUL_SESSION, CONSUL_TEXT } from "../../wire/consul-codec.ts";
 import { VARINT } from "../../wire/field-codec.ts";
 import { INSTANCE_RECORD } from "../../wire/registry-codec.ts";
 import { onKeys, type RequiredPermission, TO_HAVE_LEASES } from "../auth/required-permission.ts";

@@ -1,6 +1,6 @@
 /** K127: the end of a session is one revision, whatever has caused it. */
 import type { Steps } from "@caucus/base";
-import { leaseOfSession } from "../../model/consul/commands.ts";
+import { leaseOfSession } from "../../model/consul-command.ts";
 import { dataKey, leaseKey } from "../../model/key-layout.ts";
 import { LEASE_TTL_MAX_MS } from "../../model/lease-command.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";

@@ -11,7 +11,7 @@ import {
   consulFields,
   hasOnly,
   type RestrictedTxn,
-} from "../../model/consul/commands.ts";
+} from "../../model/consul-command.ts";
 import { dataBounds, dataKey, userKey } from "../../model/key-layout.ts";
 import {
   compareBytes,

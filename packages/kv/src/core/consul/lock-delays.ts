@@ -1,9 +1,9 @@
 /** K129: the time after the end of a session in which nobody can acquire the keys that it held. */
-import { CONSUL_LIMITS, type ConsulSession } from "../../model/consul/commands.ts";
+import { CONSUL_LIMITS, type ConsulSession } from "../../model/consul-command.ts";
 import { LOCK_DELAY_BOUNDS, lockDelayKey } from "../../model/key-layout.ts";
 import { keyAfter } from "../../model/key-range.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
-import { LOCK_DELAY_RECORD } from "../../wire/consul/consul-codec.ts";
+import { LOCK_DELAY_RECORD } from "../../wire/consul-codec.ts";
 import type { PendingState } from "../pending-state.ts";
 import { changeConsulHead, readConsulHead } from "./session-records.ts";
 

@@ -4,7 +4,7 @@ import {
   type ConsulSession,
   isSessionId,
   leaseOfSession,
-} from "../../model/consul/commands.ts";
+} from "../../model/consul-command.ts";
 import {
   CONSUL_KEY,
   dependentKey,
@@ -14,7 +14,7 @@ import {
 import { keyAfter, prefixEnd } from "../../model/key-range.ts";
 import type { LeaseRecord } from "../../model/state-records.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
-import { CONSUL_RECORD } from "../../wire/consul/consul-codec.ts";
+import { CONSUL_RECORD } from "../../wire/consul-codec.ts";
 import { readLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 

@@ -9,7 +9,7 @@ import { MEMORY } from "@caucus/base/internal";
 import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
-import { type EventIndexLimits, THRESHOLDS } from "../../model/tuning/thresholds.ts";
+import { type EventIndexLimits, THRESHOLDS } from "../../model/thresholds.ts";
 import { readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { comparePlaces, EventSegment } from "./event-segment.ts";

@@ -5,12 +5,12 @@
  * is applied again, and writes the same rows.
  */
 import { assert } from "@caucus/base";
-import { PackedChanges } from "../../model/changes/packed-changes.ts";
 import { dataKey, eventsKey, versionKey } from "../../model/key-layout.ts";
 import { compareBytes, isInside, type KeyRange, keyAfter } from "../../model/key-range.ts";
+import { PackedChanges } from "../../model/packed-changes.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateChange, StateReader } from "../../model/state-store.ts";
-import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
+import { THRESHOLDS } from "../../model/thresholds.ts";
 import { type PendingState, readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { eventsIn } from "./history.ts";

@@ -22,8 +22,8 @@ import {
 import { compareBytes, keyAfter } from "../../model/key-range.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { StateReader } from "../../model/state-store.ts";
-import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
-import { CONSUL_FIELDS } from "../../wire/consul/consul-codec.ts";
+import { THRESHOLDS } from "../../model/thresholds.ts";
+import { CONSUL_FIELDS } from "../../wire/consul-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecords, type StoredEntry } from "../keys/key-records.ts";
 import { RowCursor } from "../keys/row-cursor.ts";

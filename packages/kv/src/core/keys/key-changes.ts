@@ -6,7 +6,7 @@
 
 import { finishSteps, latin1, type Steps } from "@caucus/base";
 import type { Operation } from "../../model/command.ts";
-import { consulFields, leaseOfSession } from "../../model/consul/commands.ts";
+import { consulFields, leaseOfSession } from "../../model/consul-command.ts";
 import { dataKey, eventsKey, largeValueKey, versionKey } from "../../model/key-layout.ts";
 import type { KeyEvent, KeyRecord, RecordHead, StoredRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";

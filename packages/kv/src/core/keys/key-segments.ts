@@ -1,7 +1,7 @@
 import { latin1, lowerBound } from "@caucus/base";
 import { MEMORY } from "@caucus/base/internal";
 import type { KeyRange } from "../../model/key-range.ts";
-import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
+import { THRESHOLDS } from "../../model/thresholds.ts";
 
 /** With very long keys. Most segments take a thirtieth of it. */
 const SEGMENT_BYTES = 4_096;

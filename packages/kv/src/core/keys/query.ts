@@ -4,7 +4,7 @@ import { NODES_MAX } from "../../model/command.ts";
 import { NODE_BOUNDS, nodeLabel } from "../../model/key-layout.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
-import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
+import { THRESHOLDS } from "../../model/thresholds.ts";
 import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readCounters } from "../state-meta.ts";
 import { findKeys } from "./find-keys.ts";

@@ -1,7 +1,7 @@
 /** The ids of checks, each of which has one holder on its node. */
 import { encodeUtf8, type Steps } from "@caucus/base";
 import { registryKey } from "../../model/key-layout.ts";
-import type { Check, RegistryNode } from "../../model/registry/records.ts";
+import type { Check, RegistryNode } from "../../model/registry-record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { heldBytes } from "../../model/state-store.ts";

@@ -6,8 +6,8 @@ import type {
   RegisterEntry,
   RegisterInstance,
   SetCheck,
-} from "../../model/registry/commands.ts";
-import { foldCase } from "../../model/registry/records.ts";
+} from "../../model/registry-command.ts";
+import { foldCase } from "../../model/registry-record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { listOf, optional, readListCount, struct } from "../../wire/field-codec.ts";

@@ -6,7 +6,7 @@ import type {
   SetCheck,
   SetMaintenance,
   Subject,
-} from "../../model/registry/commands.ts";
+} from "../../model/registry-command.ts";
 import {
   type Check,
   foldCase,
@@ -14,7 +14,7 @@ import {
   REGISTRY_LIMITS as LIMITS,
   type Registration,
   type RegistryNode,
-} from "../../model/registry/records.ts";
+} from "../../model/registry-record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { PointReader } from "../../model/state-store.ts";

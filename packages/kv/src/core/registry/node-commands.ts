@@ -7,7 +7,7 @@ import type {
   MarkNode,
   RemoveNode,
   ReportChecks,
-} from "../../model/registry/commands.ts";
+} from "../../model/registry-command.ts";
 import {
   type Instance,
   isNews,
@@ -15,7 +15,7 @@ import {
   type RegistryNode,
   spellingOf,
   worstOf,
-} from "../../model/registry/records.ts";
+} from "../../model/registry-record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { heldBytes } from "../../model/state-store.ts";

@@ -3,7 +3,7 @@
  * an event of its own, so the events tell a copy what to read again.
  */
 import type { Steps } from "@caucus/base";
-import { NODE_ALIVE_CHECK } from "../../model/consul/commands.ts";
+import { NODE_ALIVE_CHECK } from "../../model/consul-command.ts";
 import { registryKey } from "../../model/key-layout.ts";
 import {
   type Check,
@@ -13,7 +13,7 @@ import {
   type RegistryEvent,
   type RegistryHead,
   type RegistryNode,
-} from "../../model/registry/records.ts";
+} from "../../model/registry-record.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import {
   EVENT_RECORD,

@@ -6,7 +6,7 @@
 import { latin1 } from "@caucus/base";
 import { REGISTRY_ROW_BOUNDS, registryKey } from "../../model/key-layout.ts";
 import { compareBytes, keyAfter } from "../../model/key-range.ts";
-import { foldCase, REGISTRY_LIMITS, type RegistryHead } from "../../model/registry/records.ts";
+import { foldCase, REGISTRY_LIMITS, type RegistryHead } from "../../model/registry-record.ts";
 import type { StateChange, StateReader } from "../../model/state-store.ts";
 import {
   BOOLEAN,

@@ -11,7 +11,7 @@ import {
   type RegistryNode,
   type ServiceName,
   spellingOf,
-} from "../../model/registry/records.ts";
+} from "../../model/registry-record.ts";
 import type { ChangeSet, PointReader } from "../../model/state-store.ts";
 import type { Field } from "../../wire/field-codec.ts";
 import {

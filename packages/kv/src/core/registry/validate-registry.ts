@@ -1,13 +1,13 @@
 /** Each function returns what is wrong with its argument, or undefined if nothing is. */
 import { parseAddress, parseIp } from "@caucus/base";
-import type { CheckReport, Subject } from "../../model/registry/commands.ts";
+import type { CheckReport, Subject } from "../../model/registry-command.ts";
 import {
   type Check,
   REGISTRY_LIMITS as LIMITS,
   type NodeDefinition,
   type Pairs,
   type Registration,
-} from "../../model/registry/records.ts";
+} from "../../model/registry-record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { CHECKS, NODE_DEFINITION, REGISTRATION } from "../../wire/registry-codec.ts";
 import { firstOf, numberProblem, utf8Bytes } from "../validate-fields.ts";

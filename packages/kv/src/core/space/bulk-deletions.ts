@@ -1,7 +1,7 @@
 /** The commands that can delete many keys. docs/design/storage.md lists all whose effects exceed their size. */
 import type { Steps } from "@caucus/base";
 import type { Command } from "../../model/command.ts";
-import { leaseOfSession } from "../../model/consul/commands.ts";
+import { leaseOfSession } from "../../model/consul-command.ts";
 import { dataKey, userKey } from "../../model/key-layout.ts";
 import type { KeySelection } from "../../model/key-range.ts";
 import {

@@ -1,5 +1,5 @@
 /** How full the bounded tables of the state are, and when their dead entries must go (N240, N241). */
-import { CONSUL_LIMITS } from "../../model/consul/commands.ts";
+import { CONSUL_LIMITS } from "../../model/consul-command.ts";
 import type { PointReader } from "../../model/state-store.ts";
 import { recordsMax } from "../auth/auth-commands.ts";
 import { readConsulHead } from "../consul/session-records.ts";

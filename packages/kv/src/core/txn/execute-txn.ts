@@ -17,7 +17,7 @@ import type {
 } from "../../model/result.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { heldBytes, type StateReader, type StateRecord } from "../../model/state-store.ts";
-import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
+import { THRESHOLDS } from "../../model/thresholds.ts";
 import {
   type DeleteKeys,
   type GetKeys,

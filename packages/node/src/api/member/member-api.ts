@@ -5,7 +5,7 @@ import type { ReadTask } from "../../runtime/readers.ts";
 import type { Caller, Hold } from "../caller.ts";
 import type { ClusterAdministration, KeyValues, TaskOptions } from "../kv-service.ts";
 import type { LeaseOptions, Leases } from "../lease-service.ts";
-import type { TrafficQuery } from "../load/reports.ts";
+import type { TrafficQuery } from "../load-reports.ts";
 import type { MemberSurvey } from "../member-report.ts";
 import type { ConsulReads } from "./consul-reads.ts";
 

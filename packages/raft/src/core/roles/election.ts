@@ -1,7 +1,7 @@
 /** Elections (Raft §5.2, §5.4.1) with pre-vote (thesis §9.6), for every role. */
 
+import { quorumVote } from "../joint.ts";
 import type { PreVote, PreVoteReply, TimeoutNow, Vote, VoteReply } from "../message.ts";
-import { quorumVote } from "../quorum/joint.ts";
 import type { RaftState } from "../raft-state.ts";
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./become.ts";
 import { FULL_DISK_TIMEOUTS } from "./full-disks.ts";

@@ -1,6 +1,6 @@
 /** Transfers leadership to another voter (thesis §3.10), and chooses the best one. */
 import type { LogIndex, MemberKey } from "../identity.ts";
-import { quorumValue } from "../quorum/joint.ts";
+import { quorumValue } from "../joint.ts";
 import type { RaftState } from "../raft-state.ts";
 import type { Progress } from "../replication/progress.ts";
 import { broadcastHeartbeat } from "../replication/replicate.ts";

@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import { errorCodes, type FastifyInstance, type FastifyRequest } from "fastify";
-import { withoutReading } from "../../admission/bulk-reading.ts";
+import { withoutReading } from "../../limits/bulk-reading.ts";
 
 /** Bodies up to this size are not counted: the number of connections already bounds their total. */
 export const SMALL_BODY_BYTES: number = 32 * 1024;

@@ -2,20 +2,20 @@ import { CaucusError } from "@caucus/base";
 import type { ClusterId } from "@caucus/raft";
 import { ReceiptBook } from "@caucus/rpc";
 import { forgetfulAdvice, type OpenedStorage } from "@caucus/storage";
-import { BootstrapPromises } from "../../membership/bootstrap/promises.ts";
-import { ClusterShutdown } from "../../membership/split-brain/cluster-shutdown.ts";
-import { EndedClusters } from "../../membership/split-brain/ended-clusters.ts";
-import { FormerMembers } from "../../membership/split-brain/former-members.ts";
-import { Alarm } from "../../runtime/alarm.ts";
-import { Deadlines } from "../../runtime/deadlines.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
-import { Readers } from "../../runtime/readers.ts";
-import { Rests } from "../../runtime/rests.ts";
-import type { Runtime } from "../../runtime/runtime.ts";
-import { StallMonitor } from "../../runtime/stall-monitor.ts";
-import { TimeSlices } from "../../runtime/time-slices.ts";
-import { Lifecycle } from "../lifecycle.ts";
-import type { NodeConfig } from "../node-options.ts";
+import { BootstrapPromises } from "../membership/bootstrap/promises.ts";
+import { ClusterShutdown } from "../membership/split-brain/cluster-shutdown.ts";
+import { EndedClusters } from "../membership/split-brain/ended-clusters.ts";
+import { FormerMembers } from "../membership/split-brain/former-members.ts";
+import { Alarm } from "../runtime/alarm.ts";
+import { Deadlines } from "../runtime/deadlines.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
+import { Readers } from "../runtime/readers.ts";
+import { Rests } from "../runtime/rests.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import { StallMonitor } from "../runtime/stall-monitor.ts";
+import { TimeSlices } from "../runtime/time-slices.ts";
+import { Lifecycle } from "./lifecycle.ts";
+import type { NodeConfig } from "./node-options.ts";
 
 /** The first phase of a node: its storage, and all else that needs no other node. */
 export interface LocalNode extends Omit<NodeContext, "calls"> {

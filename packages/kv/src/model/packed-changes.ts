@@ -5,9 +5,9 @@
  * A change is appended to a page: the length of its key, that of its value plus one or 0 for a
  * deletion, in four bytes each, then key and value. Its address is its place in all pages together.
  */
-import type { KeyRange } from "../key-range.ts";
-import type { ChangeSet, StateChange } from "../state-store.ts";
-import { THRESHOLDS } from "../tuning/thresholds.ts";
+import type { KeyRange } from "./key-range.ts";
+import type { ChangeSet, StateChange } from "./state-store.ts";
+import { THRESHOLDS } from "./thresholds.ts";
 
 /** A longer change has a page of its own. */
 const PAGE_BYTES: number = 256 * 1024;

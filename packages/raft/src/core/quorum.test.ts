@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type Configuration, EMPTY_CONFIGURATION } from "../configuration.ts";
+import { type Configuration, EMPTY_CONFIGURATION } from "./configuration.ts";
 import { quorumValue, quorumVote } from "./joint.ts";
 
 const keys = ["a", "b", "c", "d", "e", "f", "g"];

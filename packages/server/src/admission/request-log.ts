@@ -1,9 +1,9 @@
 import { type LogFields, TokenBucket } from "@caucus/base";
 import { UNFINISHED } from "@caucus/node";
 import { rightsOf } from "@caucus/node/internal";
-import { clientAddress } from "../admission/client-network.ts";
 import type { CallEnd } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
+import { clientAddress } from "../limits/client-network.ts";
 import type { AnswerSeries } from "../metrics/answer-series.ts";
 import type { ServerConfig } from "../options.ts";
 

@@ -4,14 +4,14 @@ import {
   type Placement,
   type SetHandOver,
   type SetPlacement,
-} from "../../model/command.ts";
-import { HAND_OVER_KEY, PLACEMENTS_KEY } from "../../model/key-layout.ts";
-import { STATE_LEVEL } from "../../model/state-level.ts";
-import type { PointReader } from "../../model/state-store.ts";
-import { BOOLEAN, mapOf, recordCodec, struct, textField } from "../../wire/field-codec.ts";
-import { TO_BE_MEMBER, toHave } from "../auth/required-permission.ts";
-import { type CommandFamily, done } from "../command-type.ts";
-import { utf8Bytes } from "../validate-fields.ts";
+} from "../model/command.ts";
+import { HAND_OVER_KEY, PLACEMENTS_KEY } from "../model/key-layout.ts";
+import { STATE_LEVEL } from "../model/state-level.ts";
+import type { PointReader } from "../model/state-store.ts";
+import { BOOLEAN, mapOf, recordCodec, struct, textField } from "../wire/field-codec.ts";
+import { TO_BE_MEMBER, toHave } from "./auth/required-permission.ts";
+import { type CommandFamily, done } from "./command-type.ts";
+import { utf8Bytes } from "./validate-fields.ts";
 
 /** More than any cluster has members. The oldest are dropped, and a running member reports again. */
 const PLACEMENTS_MAX = 256;

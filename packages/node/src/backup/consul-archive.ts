@@ -3,7 +3,7 @@ import { createHash, hash } from "node:crypto";
 import { pipeline, Readable } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
 import { CaucusError, DecodeError } from "@caucus/base";
-import type { BackupManifest } from "../backup-format.ts";
+import type { BackupManifest } from "./backup-format.ts";
 import { PieceReader } from "./piece-reader.ts";
 
 const GZIP_MAGIC = "\x1f\x8b";

@@ -1,11 +1,11 @@
 import type { NodeCallHandler } from "@caucus/rpc";
-import type { GossipService } from "../../api/gossip-service.ts";
-import { type RunningGossip, startGossip } from "../../gossip/start-gossip.ts";
-import { Joiner } from "../../membership/join/joiner.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
-import type { NodeRpc } from "../../runtime/node-rpc.ts";
-import { createNodeCallHandler } from "../node-call-handler.ts";
+import type { GossipService } from "../api/gossip-service.ts";
+import { type RunningGossip, startGossip } from "../gossip/start-gossip.ts";
+import { Joiner } from "../membership/join/joiner.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
+import type { NodeRpc } from "../runtime/node-rpc.ts";
 import type { LocalNode } from "./local-node.ts";
+import { createNodeCallHandler } from "./node-call-handler.ts";
 
 /** The second phase of a node: it can call other nodes and answer them, but does not listen yet. */
 export interface ConnectedNode extends LocalNode, NodeContext {

@@ -13,21 +13,21 @@ import {
 } from "@caucus/base";
 import type { MemberKey } from "@caucus/raft";
 import { beginsTls, HANDSHAKE_MS, identityOf, type NodeSecurity } from "@caucus/security";
-import { CallGuard } from "../calls/call-guard.ts";
-import { GrpcNodeCalls } from "../calls/grpc-node-calls.ts";
-import { type NodeCallServing, serveNodeCalls } from "../calls/node-call-service.ts";
-import type { NodeCallHandler } from "../calls/node-calls.ts";
-import { type GrpcServer, route } from "../grpc/grpc-server.ts";
-import type { ServerCall } from "../grpc/server-call.ts";
-import { ConnectionPacer, PacedConnection } from "../limits/connection-pacer.ts";
-import { RpcConnections } from "../limits/rpc-connections.ts";
-import type { PeerAnswerMessage, PeerMessage } from "../messages/proto-types.ts";
-import { peerService } from "../messages/service-definitions.ts";
-import { IncomingStream } from "../peers/incoming-stream.ts";
-import type { ServedPeer, ServerContext } from "../peers/server-context.ts";
-import { receiveSnapshot } from "../peers/snapshot-service.ts";
-import type { PeerRegistry } from "../receipts/peer-registry.ts";
-import { RPC_DEFAULTS, type RpcConfig } from "../rpc-config.ts";
+import { CallGuard } from "./calls/call-guard.ts";
+import { GrpcNodeCalls } from "./calls/grpc-node-calls.ts";
+import { type NodeCallServing, serveNodeCalls } from "./calls/node-call-service.ts";
+import type { NodeCallHandler } from "./calls/node-calls.ts";
+import { type GrpcServer, route } from "./grpc/grpc-server.ts";
+import type { ServerCall } from "./grpc/server-call.ts";
+import { ConnectionPacer, PacedConnection } from "./limits/connection-pacer.ts";
+import { RpcConnections } from "./limits/rpc-connections.ts";
+import type { PeerAnswerMessage, PeerMessage } from "./messages/proto-types.ts";
+import { peerService } from "./messages/service-definitions.ts";
+import { IncomingStream } from "./peers/incoming-stream.ts";
+import type { ServedPeer, ServerContext } from "./peers/server-context.ts";
+import { receiveSnapshot } from "./peers/snapshot-service.ts";
+import type { PeerRegistry } from "./receipts/peer-registry.ts";
+import { RPC_DEFAULTS, type RpcConfig } from "./rpc-config.ts";
 
 /**
  * Limit on connections waiting to be accepted. Beyond it, a member's attempt gets no answer, and

@@ -2,7 +2,7 @@
  * The commands of the service registry. None makes a revision of the keys. `count` of each result is
  * the registry's index after the command, also if a condition has kept it from changing anything.
  */
-import type { Check, CheckResult, NodeDefinition, Registration } from "./records.ts";
+import type { Check, CheckResult, NodeDefinition, Registration } from "./registry-record.ts";
 
 export type RegistryCommand =
   | RegisterInstance

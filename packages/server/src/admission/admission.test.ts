@@ -4,8 +4,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import type { Caller, NodeInspection } from "@caucus/node";
 import { contextOf } from "../../test/contexts.ts";
-import { ClientCounts } from "../admission/call-slots.ts";
 import type { RouteReply } from "../http/exchange.ts";
+import { ClientCounts } from "../limits/call-slots.ts";
 import { Server } from "../server.ts";
 import type { Applicant } from "./admission.ts";
 

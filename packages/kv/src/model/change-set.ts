@@ -1,7 +1,7 @@
 /** Changes that lie on top of a state, and how a scan reads through them. */
 import { compareTexts, latin1, lowerBound } from "@caucus/base";
-import { compareBytes, type KeyRange, keyAfter } from "../key-range.ts";
-import type { ChangeSet, StateChange, StateRange, StateRecord } from "../state-store.ts";
+import { compareBytes, type KeyRange, keyAfter } from "./key-range.ts";
+import type { ChangeSet, StateChange, StateRange, StateRecord } from "./state-store.ts";
 
 /**
  * If fewer than one in this many keys are new, they are inserted one by one. If every command scans,

@@ -7,13 +7,13 @@ import {
   type Standing,
   standingOf,
 } from "@caucus/node/internal";
-import type { ClientCounts } from "../admission/call-slots.ts";
-import type { ProbeLane } from "../admission/probe-lane.ts";
-import type { RateLimiter } from "../admission/rate-limiter.ts";
 import type { Auditor } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
 import { isAgentsOwn, isRated, isThrottled, type RouteKind } from "../context/route.ts";
 import type { RouteReply } from "../http/exchange.ts";
+import type { ClientCounts } from "../limits/call-slots.ts";
+import type { ProbeLane } from "../limits/probe-lane.ts";
+import type { RateLimiter } from "../limits/rate-limiter.ts";
 import type { Exporter } from "../metrics/exporter.ts";
 import type { ServerConfig } from "../options.ts";
 import { type RequestEnd, RequestLog } from "./request-log.ts";

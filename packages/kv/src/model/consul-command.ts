@@ -2,8 +2,8 @@
  * Consul's sessions and transactions, since state level 10 (docs/design/state.md). The names say
  * "Consul" because a plain *session* is the one that makes retries safe.
  */
-import type { KeyRange } from "../key-range.ts";
-import type { ConsulFields, KeyEntry, KeyRecord } from "../record.ts";
+import type { KeyRange } from "./key-range.ts";
+import type { ConsulFields, KeyEntry, KeyRecord } from "./record.ts";
 
 export const CONSUL_LIMITS = {
   sessions: 50_000,

@@ -1,5 +1,5 @@
-import type { Configuration } from "../configuration.ts";
-import type { MemberKey } from "../identity.ts";
+import type { Configuration } from "./configuration.ts";
+import type { MemberKey } from "./identity.ts";
 
 /**
  * Raft §6: while joint, every decision needs a majority of the new voters and a majority of

@@ -5,8 +5,8 @@ import {
   type ConsulHead,
   type ConsulOperation,
   type ConsulSession,
-} from "../../model/consul/commands.ts";
-import type { ConsulFields } from "../../model/record.ts";
+} from "../model/consul-command.ts";
+import type { ConsulFields } from "../model/record.ts";
 import {
   atMost,
   bytesField,
@@ -21,7 +21,7 @@ import {
   U64,
   VALUE,
   VARINT,
-} from "../field-codec.ts";
+} from "./field-codec.ts";
 
 export const CONSUL_TEXT: Field<string> = textField(CONSUL_LIMITS.textBytes);
 const CHECK_IDS = listOf(CONSUL_TEXT, atMost(CONSUL_LIMITS.checks, "checks", 1));

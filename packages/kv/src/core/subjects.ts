@@ -3,17 +3,17 @@
  * names a part of the state. A command can't affect a reader with whom it has no subject in common.
  */
 import { assertNever } from "@caucus/base";
-import type { Command } from "../../model/command.ts";
-import { leaseOfSession, NODE_ALIVE_CHECK } from "../../model/consul/commands.ts";
-import { authKey } from "../../model/key-layout.ts";
-import type { RegistryCommand } from "../../model/registry/commands.ts";
-import { foldCase } from "../../model/registry/records.ts";
-import type { Principal } from "../../model/rights.ts";
-import type { PointReader } from "../../model/state-store.ts";
-import { type AuthView, permissionsOf } from "../auth/permissions.ts";
-import { readConsulSession } from "../consul/session-records.ts";
-import { readLease } from "../leases/lease-records.ts";
-import { readInstance } from "../registry/registry-records.ts";
+import type { Command } from "../model/command.ts";
+import { leaseOfSession, NODE_ALIVE_CHECK } from "../model/consul-command.ts";
+import { authKey } from "../model/key-layout.ts";
+import type { RegistryCommand } from "../model/registry-command.ts";
+import { foldCase } from "../model/registry-record.ts";
+import type { Principal } from "../model/rights.ts";
+import type { PointReader } from "../model/state-store.ts";
+import { type AuthView, permissionsOf } from "./auth/permissions.ts";
+import { readConsulSession } from "./consul/session-records.ts";
+import { readLease } from "./leases/lease-records.ts";
+import { readInstance } from "./registry/registry-records.ts";
 
 /** Undefined stands for the whole state. */
 export type Subjects = readonly string[] | undefined;
