@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { freePorts } from "@caucus/base/testing";
-import type { Environment } from "@caucus/cli-base/internal";
 import {
   allowedText,
   type CliCommand,
   defaultText,
   defineCommand,
+  type Environment,
   EXIT_CODES,
   ExitError,
   optionName,

@@ -2,8 +2,9 @@ import { readFileSync } from "node:fs";
 import { assertNever, CaucusError, holdsSecret, printable, withoutSecrets } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
 import { terminalText } from "@caucus/base/internal";
-import type { CliCommand, CommandContext } from "@caucus/cli-base/internal";
 import {
+  type CliCommand,
+  type CommandContext,
   commandFirst,
   commandNamed,
   EXIT_CODES,

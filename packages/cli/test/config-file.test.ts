@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import type { AnySchema } from "@caucus/cli-base/internal";
-import { mergeLayers } from "@caucus/cli-base/internal";
+import { type AnySchema, mergeLayers } from "@caucus/cli-base/internal";
 import {
   CONFIG_FILE_BYTES_MAX,
   readConfigLayer,

@@ -3,8 +3,11 @@ import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import { close, freePorts, listen } from "@caucus/base/testing";
 import { parseOptions } from "@caucus/cli-base/internal";
-import type { MemberSettings } from "@caucus/daemon/internal/options";
-import { NODE_SCHEMA, resolveMemberSettings } from "@caucus/daemon/internal/options";
+import {
+  type MemberSettings,
+  NODE_SCHEMA,
+  resolveMemberSettings,
+} from "@caucus/daemon/internal/options";
 import { runCommand } from "../testing/run-command.ts";
 import { scratchFolder } from "../testing/scratch-node.ts";
 

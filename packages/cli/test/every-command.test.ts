@@ -8,8 +8,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import type { CommandHelp } from "@caucus/cli-base/internal";
-import { type OptionSpec, optionName, withSubcommands } from "@caucus/cli-base/internal";
+import {
+  type CommandHelp,
+  type OptionSpec,
+  optionName,
+  withSubcommands,
+} from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
 import { COMMANDS, loadAll } from "../src/commands.ts";
 import { type Ran, runCommand } from "../testing/run-command.ts";

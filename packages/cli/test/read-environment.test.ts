@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import type { AnySchema } from "@caucus/cli-base/internal";
 import {
+  type AnySchema,
   type Environment,
   levelOfRustLog,
   mergeLayers,

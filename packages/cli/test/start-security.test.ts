@@ -4,8 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { silentLogger } from "@caucus/base";
-import type { Environment } from "@caucus/cli-base/internal";
-import { parseOptions } from "@caucus/cli-base/internal";
+import { type Environment, parseOptions } from "@caucus/cli-base/internal";
 import { SecurityFiles, startSecurity } from "@caucus/daemon/internal";
 import {
   type AddressFlags,

@@ -8,10 +8,13 @@ import {
   type Logger,
   parseAddress,
 } from "@caucus/base";
-import type { CommandContext, ExitName } from "@caucus/cli-base/internal";
-import { optionName, secretSourceOf } from "@caucus/cli-base/internal";
-import type { StopSignal } from "@caucus/cli-base/internal/process";
-import { checkPorts } from "@caucus/cli-base/internal/process";
+import {
+  type CommandContext,
+  type ExitName,
+  optionName,
+  secretSourceOf,
+} from "@caucus/cli-base/internal";
+import { checkPorts, type StopSignal } from "@caucus/cli-base/internal/process";
 import { checkServiceInfo, type ServiceType, serviceKind } from "@caucus/node/defaults";
 import { gossipRules, httpSettings } from "./options/member-settings.ts";
 import type { NodeFlags } from "./options/node-schema.ts";

@@ -3,8 +3,8 @@ import { stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, isLoopback, type Logger, parseAddress } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
-import type { Environment } from "@caucus/cli-base/internal";
 import {
+  type Environment,
   optionName,
   readSecretRing,
   readSmallFile,

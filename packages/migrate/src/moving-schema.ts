@@ -1,5 +1,9 @@
-import type { OptionSchema } from "@caucus/cli-base/internal";
-import { FIRST_NODE_SCHEMA, type FirstNodeFlags, HELD_LEVELS } from "@caucus/cli-base/internal";
+import {
+  FIRST_NODE_SCHEMA,
+  type FirstNodeFlags,
+  HELD_LEVELS,
+  type OptionSchema,
+} from "@caucus/cli-base/internal";
 
 /** The flags of both `caucus import --from-etcd` and `--from-consul`. */
 export interface TargetFlags extends FirstNodeFlags {

@@ -2,8 +2,8 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { resolve } from "node:path";
 import { CaucusError, formatAddress, parseAddress } from "@caucus/base";
-import type { CommandContext } from "@caucus/cli-base/internal";
 import {
+  type CommandContext,
   createProgressBar,
   directoryFailed,
   ExitError,

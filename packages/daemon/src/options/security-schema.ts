@@ -1,5 +1,4 @@
-import type { OptionSchema } from "@caucus/cli-base/internal";
-import { SECRET_SCHEMA, type SecretFlags } from "@caucus/cli-base/internal";
+import { type OptionSchema, SECRET_SCHEMA, type SecretFlags } from "@caucus/cli-base/internal";
 import type { SecurityMode } from "@caucus/security";
 
 /** The flags of `caucus node` for its secret and its certificates. */

@@ -1,8 +1,8 @@
 /** `caucus import --from-consul`: makes the first node of a new cluster from a running Consul. */
 import { isDeepStrictEqual } from "node:util";
 import { printable } from "@caucus/base";
-import type { CommandContext } from "@caucus/cli-base/internal";
 import {
+  type CommandContext,
   type Exit,
   ExitError,
   newClusterText,

@@ -2,8 +2,7 @@
 
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import type { CommandContext, ProgressBar } from "@caucus/cli-base/internal";
-import { keysText } from "@caucus/cli-base/internal";
+import { type CommandContext, keysText, type ProgressBar } from "@caucus/cli-base/internal";
 import type { FollowOptions, FollowState } from "@caucus/node/internal";
 
 const WORD = "finish";

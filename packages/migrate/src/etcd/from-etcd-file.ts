@@ -6,8 +6,12 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { CaucusError, DecodeError, printable } from "@caucus/base";
-import type { CommandContext, Exit } from "@caucus/cli-base/internal";
-import { makeTemporaryFolder, print } from "@caucus/cli-base/internal";
+import {
+  type CommandContext,
+  type Exit,
+  makeTemporaryFolder,
+  print,
+} from "@caucus/cli-base/internal";
 import { bytesOf } from "@caucus/cli-base/internal/process";
 import { EtcdDatabase, spool } from "@caucus/etcd/internal";
 import { replayStore } from "@caucus/node/internal";

@@ -1,7 +1,7 @@
 /** `caucus import --from-etcd`: makes the first node of a new cluster from a running etcd. */
 import { tmpdir } from "node:os";
-import type { CommandContext } from "@caucus/cli-base/internal";
 import {
+  type CommandContext,
   type Exit,
   ExitError,
   isObject,

@@ -1,10 +1,9 @@
-import type { CaucusError } from "@caucus/base";
+import { type CaucusError, printable, putNewest } from "@caucus/base";
 import { rightsOf } from "@caucus/node/internal";
 import { JWT_REFUSALS } from "@caucus/security";
 import type { Auditor } from "../audit/auditor.ts";
 import type { Access, Call } from "../limits/call.ts";
 import { drainOf } from "../limits/certificate-drain.ts";
-import { RefusedClients } from "./refused-clients.ts";
 
 const FAILURES: readonly string[] = [
   ...["no_credential", "malformed", "in_url", "invalid_token", "credential_expired"],
@@ -91,4 +90,52 @@ function actionOf(access: Access): string {
 
 function raise(counts: Map<string, number>, key: string, by = 1): void {
   counts.set(key, (counts.get(key) ?? 0) + by);
+}
+
+/** The oldest entry makes room, so a crowd of strangers costs no more memory. */
+const ENTRIES_MAX = 64;
+const KEPT_MS = 300_000;
+const TEXT_LENGTH_MAX = 300;
+
+/** It never names a key: whoever may view the cluster can read it. */
+interface RefusedClient {
+  readonly address: string;
+  /** Undefined unless its credential was valid. */
+  readonly user: string | undefined;
+  readonly why: string;
+}
+
+interface Entry extends RefusedClient {
+  /** The latest that it has tried. */
+  readonly action: string;
+  readonly count: number;
+  readonly lastMs: number;
+}
+
+/** H184: who was refused lately, and why. An operator sees this before the client's own log. */
+class RefusedClients {
+  readonly #entries = new Map<string, Entry>();
+
+  note({ address, user, why }: RefusedClient, action: string): void {
+    const name = JSON.stringify([address, user, why]);
+    const [before, lastMs] = [this.#entries.get(name), performance.now()];
+    const count = before !== undefined && lastMs - before.lastMs < KEPT_MS ? before.count + 1 : 1;
+    putNewest(this.#entries, name, { address, user, why, action, count, lastMs }, ENTRIES_MAX);
+  }
+
+  /** The latest comes first. */
+  list(): readonly (Omit<Entry, "lastMs"> & { readonly agoMs: number })[] {
+    const shown = (text: string): string => printable(text.slice(0, TEXT_LENGTH_MAX));
+    return [...this.#entries.values()]
+      .map(({ action, address, count, lastMs, user, why }) => ({
+        address,
+        user: user && shown(user),
+        why: shown(why),
+        action: shown(action),
+        count,
+        agoMs: Math.round(performance.now() - lastMs),
+      }))
+      .filter(({ agoMs }) => agoMs < KEPT_MS)
+      .reverse();
+  }
 }

@@ -1,8 +1,8 @@
 /** `caucus auth quota set|list|delete`. */
 
-import type { CommandContext } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
+  type CommandContext,
   defineCommand,
   defineCommandGroup,
   ExitError,

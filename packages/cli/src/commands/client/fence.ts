@@ -1,12 +1,12 @@
 /** The lock under which a command changes something: `caucus lock` sets it for its program. */
 import { CaucusError } from "@caucus/base";
-import type { OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandOptions,
   defineCommand,
   ExitError,
   exitNameOf,
+  type OptionSchema,
 } from "@caucus/cli-base/internal";
 import { type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { WriteOptions } from "@caucus/client";

@@ -1,7 +1,12 @@
 /** Wherever a command takes a revision, it takes a time. */
 import { CaucusError } from "@caucus/base";
-import type { CommandContext, RevisionOption } from "@caucus/cli-base/internal";
-import { ExitError, parseTime, timeText } from "@caucus/cli-base/internal";
+import {
+  type CommandContext,
+  ExitError,
+  parseTime,
+  type RevisionOption,
+  timeText,
+} from "@caucus/cli-base/internal";
 import type { Client } from "@caucus/client";
 
 /** A revision, or the text of a time. */

@@ -1,6 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import type { CommandContext } from "@caucus/cli-base/internal";
-import { EXIT_CODES } from "@caucus/cli-base/internal";
+import { type CommandContext, EXIT_CODES } from "@caucus/cli-base/internal";
 
 /** The options of a call of the client that lasts until the user ends it. */
 export interface Lasting {

@@ -3,7 +3,6 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, printable } from "@caucus/base";
-import type { OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
@@ -11,6 +10,7 @@ import {
   defineCommand,
   defineCommandGroup,
   jsonText,
+  type OptionSchema,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ClusterView, MembershipReceipt } from "@caucus/client";

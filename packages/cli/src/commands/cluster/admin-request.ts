@@ -1,7 +1,6 @@
 /** Shared by the commands that manage the members of a cluster. */
 
-import type { OptionSchema } from "@caucus/cli-base/internal";
-import { ExitError } from "@caucus/cli-base/internal";
+import { ExitError, type OptionSchema } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, endpointAt } from "@caucus/cli-base/internal/client";
 import type { Client, ClusterView } from "@caucus/client";
 import { viewsBehind } from "./node-reports.ts";

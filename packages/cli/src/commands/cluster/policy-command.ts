@@ -1,6 +1,5 @@
 import { printable } from "@caucus/base";
-import type { CliCommand } from "@caucus/cli-base/internal";
-import { jsonText } from "@caucus/cli-base/internal";
+import { type CliCommand, jsonText } from "@caucus/cli-base/internal";
 import { type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { ClusterView, MembershipPolicy } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";

@@ -1,11 +1,12 @@
 /** `caucus status`: shows the cluster as its nodes see it. */
 
-import type { ExitName, OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
+  type ExitName,
   jsonText,
+  type OptionSchema,
   tableText,
 } from "@caucus/cli-base/internal";
 import {

@@ -1,7 +1,6 @@
 /** `caucus demo`: a cluster of three processes in one terminal. None of them outlives the demo. */
 import { join, resolve } from "node:path";
 import type { LogLevel } from "@caucus/base";
-import type { OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
@@ -9,6 +8,7 @@ import {
   EXIT_CODES,
   ExitError,
   type ExitName,
+  type OptionSchema,
   withoutOwnVariables,
 } from "@caucus/cli-base/internal";
 import { clientOf } from "@caucus/cli-base/internal/client";

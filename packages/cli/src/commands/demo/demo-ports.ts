@@ -1,8 +1,7 @@
 /** The ports of the nodes of `caucus demo`. */
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import type { OptionSchema } from "@caucus/cli-base/internal";
-import { ExitError } from "@caucus/cli-base/internal";
+import { ExitError, type OptionSchema } from "@caucus/cli-base/internal";
 import { checkPorts, whyNotListen } from "@caucus/cli-base/internal/process";
 
 /** How many nodes the demo runs. */

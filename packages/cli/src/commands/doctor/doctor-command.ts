@@ -1,6 +1,11 @@
 import { resolve } from "node:path";
-import type { Sources } from "@caucus/cli-base/internal";
-import { type CliCommand, defineCommand, ExitError, print } from "@caucus/cli-base/internal";
+import {
+  type CliCommand,
+  defineCommand,
+  ExitError,
+  print,
+  type Sources,
+} from "@caucus/cli-base/internal";
 import type { ClientFlags } from "@caucus/cli-base/internal/client";
 import { STATUS_SCHEMA } from "../cluster/status-command.ts";
 import { judgeAcls } from "./acl-checks.ts";

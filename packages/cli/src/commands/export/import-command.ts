@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { CaucusError, printable } from "@caucus/base";
 import { isOfBolt, SIGNATURE_BYTES } from "@caucus/base/internal";
-import type { Sources } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
@@ -19,6 +18,7 @@ import {
   type ProgressBar,
   print,
   printLines,
+  type Sources,
   shownValue,
   systemCode,
 } from "@caucus/cli-base/internal";

@@ -1,10 +1,10 @@
 /** The commands of `caucus kv` that concern changes: those to come, and those that are still kept. */
 import { CaucusError, printable } from "@caucus/base";
-import type { IntegerOption } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   defineCommand,
   ExitError,
+  type IntegerOption,
   parseValue,
   print,
   printLines,

@@ -1,13 +1,14 @@
 /** `caucus kv`: reads and writes keys from a shell. Values can be arbitrary bytes. */
 
 import { apiJson, printable } from "@caucus/base";
-import type { ExitName, OptionSchema } from "@caucus/cli-base/internal";
 import {
   bytesOf,
   type CliCommand,
   defineCommand,
   defineCommandGroup,
+  type ExitName,
   jsonText,
+  type OptionSchema,
   shownValue,
   tableText,
 } from "@caucus/cli-base/internal";

@@ -3,13 +3,13 @@
 import { existsSync } from "node:fs";
 import type { WriteBody } from "@caucus/api";
 import { CaucusError, decodeText, printable } from "@caucus/base";
-import type { OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   defineCommand,
   ExitError,
   type ExitName,
   jsonText,
+  type OptionSchema,
   print,
   shownValue,
 } from "@caucus/cli-base/internal";

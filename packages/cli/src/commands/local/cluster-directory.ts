@@ -1,8 +1,7 @@
 /** The nodes of a configuration directory, and their files. */
 import { constants, openSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import type { OptionSchema } from "@caucus/cli-base/internal";
-import { ExitError, systemCode } from "@caucus/cli-base/internal";
+import { ExitError, type OptionSchema, systemCode } from "@caucus/cli-base/internal";
 
 /** The flags that all commands for local nodes share. */
 export interface DirectoryFlags {

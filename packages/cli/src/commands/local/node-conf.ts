@@ -1,6 +1,6 @@
 import { CaucusError } from "@caucus/base";
-import type { AnySchema } from "@caucus/cli-base/internal";
 import {
+  type AnySchema,
   type Environment,
   ExitError,
   mergeLayers,
@@ -11,8 +11,8 @@ import {
 import { clientOf } from "@caucus/cli-base/internal/client";
 import { readConfigLayer, readConfigText } from "@caucus/cli-base/internal/config-file";
 import type { Client } from "@caucus/client";
-import type { Addresses } from "@caucus/daemon/internal/options";
 import {
+  type Addresses,
   NODE_SCHEMA,
   type NodeFlags,
   resolveMemberSettings,

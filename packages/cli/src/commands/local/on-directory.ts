@@ -1,7 +1,11 @@
 import { CaucusError } from "@caucus/base";
 import { terminalText } from "@caucus/base/internal";
-import type { CommandContext } from "@caucus/cli-base/internal";
-import { ExitError, type ExitName, exitNameOf } from "@caucus/cli-base/internal";
+import {
+  type CommandContext,
+  ExitError,
+  type ExitName,
+  exitNameOf,
+} from "@caucus/cli-base/internal";
 import { wantsColour } from "@caucus/cli-base/internal/logger";
 import {
   type ClusterDirectory,

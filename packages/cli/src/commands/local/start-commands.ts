@@ -1,13 +1,14 @@
 /** `caucus cluster start`, `restart` and `stop`, for the nodes of a directory. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ChoiceOption, OptionSchema } from "@caucus/cli-base/internal";
 import {
+  type ChoiceOption,
   type CliCommand,
   createProgressBar,
   defineCommand,
   ExitError,
   type ExitName,
   jsonText,
+  type OptionSchema,
   type ProgressBar,
 } from "@caucus/cli-base/internal";
 import { LOG_SCHEMA } from "@caucus/daemon/internal/options";

@@ -2,12 +2,16 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { accessSync, closeSync, constants } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ProgressBar } from "@caucus/cli-base/internal";
-import { EXIT_CODES, ExitError, type ExitName, makeDirectory } from "@caucus/cli-base/internal";
+import {
+  EXIT_CODES,
+  ExitError,
+  type ExitName,
+  makeDirectory,
+  type ProgressBar,
+} from "@caucus/cli-base/internal";
 import { checkPorts } from "@caucus/cli-base/internal/process";
 import { MAIN_PATH } from "../../main-path.ts";
-import type { ClusterDirectory, LocalNode } from "./cluster-directory.ts";
-import { openLog } from "./cluster-directory.ts";
+import { type ClusterDirectory, type LocalNode, openLog } from "./cluster-directory.ts";
 import { lastLine } from "./follow-log.ts";
 import type { NodeConf } from "./node-conf.ts";
 import { nodeArguments, processStateOf, removePid, writePid } from "./node-pid.ts";

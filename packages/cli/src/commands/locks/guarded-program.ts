@@ -3,8 +3,7 @@ import { once } from "node:events";
 import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import type { Environment } from "@caucus/cli-base/internal";
-import { ExitError, systemCode } from "@caucus/cli-base/internal";
+import { type Environment, ExitError, systemCode } from "@caucus/cli-base/internal";
 import {
   killAfter,
   signalGroup,

@@ -1,16 +1,17 @@
 /** `caucus lock` and `caucus elect`: run a program while holding a lock, or show who holds it. */
 import { assert, printable } from "@caucus/base";
-import type { Environment, Sources } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
+  type Environment,
   type Exit,
   ExitError,
   type OptionSchema,
   optionName,
   print,
   printLines,
+  type Sources,
   shownValue,
 } from "@caucus/cli-base/internal";
 import {

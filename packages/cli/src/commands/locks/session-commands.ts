@@ -1,5 +1,4 @@
-import type { CliCommand } from "@caucus/cli-base/internal";
-import { defineCommandGroup, ExitError, print } from "@caucus/cli-base/internal";
+import { type CliCommand, defineCommandGroup, ExitError, print } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import { integerArgument } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";

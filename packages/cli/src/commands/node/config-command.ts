@@ -3,17 +3,18 @@
  * options.
  */
 
-import type { ExitName, Sources } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
   defineCommandGroup,
   describeSource,
+  type ExitName,
   jsonText,
   type OptionSchema,
   type OptionValue,
   optionName,
+  type Sources,
   tableText,
 } from "@caucus/cli-base/internal";
 import {

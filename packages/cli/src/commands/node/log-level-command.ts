@@ -1,7 +1,6 @@
 import type { LogLevelBody } from "@caucus/api";
 import { CaucusError, LOG_LEVELS } from "@caucus/base";
-import type { CliCommand } from "@caucus/cli-base/internal";
-import { ExitError, print, tableText } from "@caucus/cli-base/internal";
+import { type CliCommand, ExitError, print, tableText } from "@caucus/cli-base/internal";
 import {
   accessOptions,
   askNodes,

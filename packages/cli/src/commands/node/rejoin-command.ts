@@ -2,7 +2,6 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
-import type { OptionSchema } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   type CommandContext,
@@ -10,6 +9,7 @@ import {
   deniedDirectory,
   ExitError,
   type ExitName,
+  type OptionSchema,
 } from "@caucus/cli-base/internal";
 import { discardData, isDataDirectory } from "@caucus/node";
 

@@ -1,6 +1,5 @@
 import type { InvitationBody } from "@caucus/api";
-import type { CliCommand } from "@caucus/cli-base/internal";
-import { jsonText } from "@caucus/cli-base/internal";
+import { type CliCommand, jsonText } from "@caucus/cli-base/internal";
 import {
   accessOptions,
   askNodes,

@@ -1,10 +1,10 @@
 /** `caucus secret`: makes the secret of a cluster, and follows its rotation. */
 
-import type { Environment } from "@caucus/cli-base/internal";
 import {
   type CliCommand,
   defineCommand,
   defineCommandGroup,
+  type Environment,
   ExitError,
   readSecretRing,
   SECRET_SCHEMA,

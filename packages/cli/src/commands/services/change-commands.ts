@@ -1,8 +1,7 @@
 /** The commands of `caucus service` that change the registry once. */
 import { existsSync } from "node:fs";
 import { CaucusError, printable } from "@caucus/base";
-import type { CliCommand } from "@caucus/cli-base/internal";
-import { ExitError } from "@caucus/cli-base/internal";
+import { type CliCommand, ExitError } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
 import {

@@ -1,7 +1,6 @@
 /** The flags that describe an instance. */
 
-import type { OptionSchema } from "@caucus/cli-base/internal";
-import { ExitError } from "@caucus/cli-base/internal";
+import { ExitError, type OptionSchema } from "@caucus/cli-base/internal";
 import type { RegisterOptions } from "@caucus/client";
 
 export const NAME = { name: "NAME", doc: "The name of the service." } as const;

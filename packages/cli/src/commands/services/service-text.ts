@@ -1,8 +1,7 @@
 /** What `caucus service` prints. Names, tags and output are users' text, so all of it is made printable. */
 import { apiJson, formatAddress, printable } from "@caucus/base";
 import { terminalText } from "@caucus/base/internal";
-import type { CommandContext } from "@caucus/cli-base/internal";
-import { jsonText, tableText } from "@caucus/cli-base/internal";
+import { type CommandContext, jsonText, tableText } from "@caucus/cli-base/internal";
 import type { ServiceEvent, ServiceInstance } from "@caucus/client";
 
 const NOTE_CHARACTERS_MAX = 120;

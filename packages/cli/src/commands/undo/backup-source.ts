@@ -1,8 +1,12 @@
 /** A backup as a source of keys and their past. */
 import { isUtf8 } from "node:buffer";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { CommandContext } from "@caucus/cli-base/internal";
-import { ExitError, timeText, withTemporaryFolder } from "@caucus/cli-base/internal";
+import {
+  type CommandContext,
+  ExitError,
+  timeText,
+  withTemporaryFolder,
+} from "@caucus/cli-base/internal";
 import {
   bytesWithProgress,
   interruptible,

@@ -2,8 +2,8 @@
 import { readdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { CaucusError, printable } from "@caucus/base";
-import type { CommandContext } from "@caucus/cli-base/internal";
 import {
+  type CommandContext,
   createProgressBar,
   ExitError,
   exitNameOf,

@@ -3,8 +3,7 @@
  * as soon as it sees that all owners are missing, also while they are only waiting to be written.
  */
 import { CaucusError, printable } from "@caucus/base";
-import type { CommandContext, FlagOption } from "@caucus/cli-base/internal";
-import { ExitError } from "@caucus/cli-base/internal";
+import { type CommandContext, ExitError, type FlagOption } from "@caucus/cli-base/internal";
 import type { KeySource } from "./key-source.ts";
 import {
   type KubernetesObject,

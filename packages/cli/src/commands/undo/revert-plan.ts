@@ -7,8 +7,13 @@ import { createReadStream } from "node:fs";
 import { mkdir, mkdtemp, open, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { CaucusError } from "@caucus/base";
-import type { Environment } from "@caucus/cli-base/internal";
-import { ExitError, isDiskFull, readTextFile, systemCode } from "@caucus/cli-base/internal";
+import {
+  type Environment,
+  ExitError,
+  isDiskFull,
+  readTextFile,
+  systemCode,
+} from "@caucus/cli-base/internal";
 import type { Selection } from "./key-source.ts";
 import type { Step } from "./revert-steps.ts";
 

@@ -1,5 +1,6 @@
-import { eventsSchema } from "@caucus/api";
+import { type ClusterEventBody, eventsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
+import { type AclRights, mayReadGossiper } from "@caucus/registry/internal";
 import type { HttpServerConfig } from "../../options.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -12,7 +13,6 @@ import {
 import { EVENTS_PATH } from "../../websockets/upgradable-request.ts";
 import type { EventSocket } from "./event-client.ts";
 import type { EventFeed } from "./event-feed.ts";
-import { restrictedSocket } from "./restricted-events.ts";
 
 /** `GET /api/cluster/events`, which upgrades to a WebSocket. */
 export function registerEventRoutes(
@@ -66,4 +66,39 @@ function serve(
 function tooMany({ eventClientsMax }: HttpServerConfig): CaucusError {
   const message = `${eventClientsMax} clients already follow events, which is the limit`;
   return new CaucusError("overloaded", message, { retryAfterSeconds: 10 });
+}
+
+/**
+ * H105: the socket of a token of Consul, which is told only of the nodes that it may read. `aclNow`
+ * may ask a member, so the states that come meanwhile are skipped, except for the latest.
+ */
+function restrictedSocket(
+  socket: EventSocket,
+  aclNow: () => Promise<AclRights | undefined>,
+): EventSocket {
+  let latest: string | undefined;
+  let told = "";
+  let sequence = 0;
+  const tell = (acl: AclRights | undefined): void => {
+    const { cluster, gossip } = (JSON.parse(latest ?? "") as ClusterEventBody).state;
+    latest = undefined;
+    const [live, dead] = [gossip?.live, gossip?.dead].map((nodes) =>
+      nodes?.filter((node) => acl && mayReadGossiper(acl, node.node_id, node.gossip_addr)),
+    );
+    const state = JSON.stringify({ cluster, gossip: gossip && { live, dead } });
+    if (state !== told) socket.send(`{"kind":"state","sequence":${++sequence},"state":${state}}`);
+    told = state;
+  };
+  return {
+    get bufferedAmount() {
+      return socket.bufferedAmount;
+    },
+    send(text) {
+      if (latest === undefined) aclNow().then(tell, () => socket.terminate());
+      latest = text;
+    },
+    close: (code, reason) => socket.close(code, reason),
+    ping: () => socket.ping(),
+    terminate: () => socket.terminate(),
+  };
 }

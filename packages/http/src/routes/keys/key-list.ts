@@ -1,4 +1,6 @@
 /** The route that lists keys: page by page, as a stream, or only their number. */
+
+import { Readable } from "node:stream";
 import { LIST_LIMIT_DEFAULT, type ListBody, type ListQuery, listSchema } from "@caucus/api";
 import {
   compareBytes,
@@ -8,13 +10,19 @@ import {
   onKeys,
 } from "@caucus/node";
 import type { Server } from "@caucus/server";
-import { type ListSource, PagedList } from "@caucus/server/internal";
+import {
+  type ListSource,
+  type LongResponse,
+  PagedList,
+  type RequestContext,
+} from "@caucus/server/internal";
 import {
   firstAfter,
   invalid,
   ON_KEY,
   oldKeyBytes,
   prefers,
+  problemOfThrown,
   rangeOf,
   revisionOf,
   sendLong,
@@ -23,7 +31,6 @@ import type { FastifyReply } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
 import { readOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { NDJSON_TYPE, streamOfLines } from "./list-stream.ts";
 import { JSON_PAGE } from "./record-json.ts";
 
 const JSON_TYPE = "application/json; charset=utf-8";
@@ -139,4 +146,47 @@ function rangeOfQuery({ after, after_encoding, from, prefix = "", to }: ListQuer
   const isHigher =
     range.to === undefined || (high !== undefined && compareBytes(high, range.to) < 0);
   return { from: lows.sort(compareBytes).at(-1) as Uint8Array, to: isHigher ? high : range.to };
+}
+
+const NDJSON_TYPE = "application/x-ndjson";
+
+/** Lines are sent in parts of about this size. */
+const PART_BYTES = 64 * 1024;
+const NEWLINE = 0x0a;
+
+/**
+ * H43: streams a list, one record per line. If it can't be completed, the last line says why:
+ * `{"error": …}`.
+ */
+function streamOfLines(context: RequestContext, response: LongResponse): Readable {
+  let parts: AsyncGenerator<Uint8Array> | undefined = response.parts(wholeLines);
+  const end = (lastLine: string): void => {
+    if (parts === undefined) return;
+    parts = undefined;
+    if (lastLine !== "") body.push(lastLine);
+    body.push(null);
+  };
+  const fail = (thrown: unknown): void =>
+    end(`${JSON.stringify({ error: problemOfThrown(thrown, 0) })}\n`);
+  const body = new Readable({
+    highWaterMark: 1,
+    read() {
+      parts?.next().then(({ done, value }) => {
+        if (done === true) end("");
+        else if (parts !== undefined) body.push(value);
+      }, fail);
+    },
+  });
+  context.deadlineMs = Number.POSITIVE_INFINITY;
+  context.onRevoked(fail);
+  return body;
+}
+
+/** An error can follow any part, so each ends with a line. */
+function* wholeLines({ buffer, byteOffset, length }: Uint8Array): Generator<Uint8Array> {
+  const page = Buffer.from(buffer, byteOffset, length);
+  for (let start = 0, end = 0; start < length; start = end) {
+    end = page.indexOf(NEWLINE, start + PART_BYTES) + 1 || length;
+    yield page.subarray(start, end);
+  }
 }

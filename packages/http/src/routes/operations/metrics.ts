@@ -11,7 +11,6 @@ import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { SharedAnswer } from "../cluster/shared-answer.ts";
-import { OPEN_METRICS, OPEN_METRICS_TYPE, openMetricsOf } from "./open-metrics.ts";
 
 export function registerMetricsRoutes(
   app: TypedApp,
@@ -54,4 +53,19 @@ async function sendPrometheus(
   if (prefers(reply.request.headers.accept, OPEN_METRICS, "text/plain"))
     return reply.type(OPEN_METRICS_TYPE).send(openMetricsOf(await text.get()));
   return reply.type(PROMETHEUS_TYPE).send(await text.get());
+}
+
+const OPEN_METRICS = "application/openmetrics-text";
+const OPEN_METRICS_TYPE: string = `${OPEN_METRICS}; version=1.0.0; charset=utf-8`;
+
+/**
+ * Turns the text format of Prometheus into OpenMetrics 1.0. All series keep their names and labels.
+ * `prom-client` can write either format but not both, because it renames its counters for this one.
+ */
+function openMetricsOf(prometheus: string): string {
+  const text = prometheus
+    .replace(/^# HELP (\w+)_total (.*)\n# TYPE \w+ counter$/gm, "# HELP $1 $2\n# TYPE $1 counter")
+    .replace(/^# HELP .*/gm, (line) => line.replaceAll('"', '\\"'))
+    .replace(/\n{2,}/g, "\n");
+  return `${text}# EOF\n`;
 }

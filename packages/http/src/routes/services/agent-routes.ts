@@ -8,14 +8,17 @@ import {
   registryPresenceSchema,
 } from "@caucus/api";
 import { toHave } from "@caucus/node";
-import { may } from "@caucus/node/internal";
-import { FEED_PAGE } from "@caucus/registry";
-import { sourceOf } from "@caucus/server/internal/http";
+import { AGENT_TOKEN_HEADER, may, rightsOf } from "@caucus/node/internal";
+import { FEED_PAGE, type RegistryCommand } from "@caucus/registry";
+import { probingNodeOf } from "@caucus/registry/internal";
+import { Call } from "@caucus/server";
+import { registryOf, sourceOf } from "@caucus/server/internal/http";
+import type { FastifyRequest } from "fastify";
+import { callOf } from "../../auth/calls.ts";
 import { cursorIn } from "../../relay/agent-calls.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { waitOf } from "../keys/long-poll.ts";
-import { judgeRemoteChecks } from "./remote-checks.ts";
 
 const COMMAND_BYTES_MAX: number = 512 * 1_024;
 const access = "registry:node";
@@ -96,5 +99,34 @@ export function registerAgentRoutes(app: TypedApp, context: RouteContext): void 
         role === undefined && grants.acl ? { id: grants.acl.id, rules: grants.acl.rules } : null;
       return { user, register, discover, acl, expires_in_ms: expiresInMs, rights_version };
     },
+  );
+}
+
+// H106: any client can call the route for agents' commands, and so pass by the agent that judges its checks.
+
+/** These agents don't send their token with a command. */
+const OLDER_VERSION = /^0\.[0-5]\./;
+
+/** Rejects if a token of Consul makes a node run a check, with neither an agent nor the right to that node. */
+async function judgeRemoteChecks(
+  request: FastifyRequest,
+  command: RegistryCommand,
+  { config, server }: RouteContext,
+): Promise<void> {
+  const node = probingNodeOf(command);
+  if (node === undefined || rightsOf(request.caller).principal?.kind !== "acl") return;
+  const bearer = String(request.headers[AGENT_TOKEN_HEADER] ?? "");
+  const ofAgent = new Call({ ...callOf(request).arrival, bearer });
+  if ((await server.hasRight(ofAgent, "registry:node")) || isOlderAgent(config, node)) return;
+  await request.caller.require([
+    { kind: "any", acl: [{ resource: "node", access: "write", node }] },
+  ]);
+}
+
+function isOlderAgent(config: RouteContext["config"], node: string): boolean {
+  const { gossipName } = registryOf(config).registry.catalog().node(node) ?? {};
+  return (config.gossip?.members() ?? []).some(
+    ({ id, isLive, label, version = "" }) =>
+      id.node_id === gossipName && isLive && label === undefined && OLDER_VERSION.test(version),
   );
 }
