@@ -65,7 +65,7 @@ test("import refuses flags that it can't honour, before it connects", async (t) 
     [`${text} --id 2`, /--id has no effect without --from-etcd/],
     [`${text} --data-dir d`, /is no snapshot or database of etcd/],
     [`@${text}`, /without the @/],
-    [`${from} --follow --dry-run`, /can't be given with --dry-run/],
+    [`${from} --follow --dry-run`, /can't be used with --dry-run/],
     [`${text} ${from}`, /FILE can't be given with --from-etcd/],
     [from, /needs --data-dir/],
     [`${from} --dry-run --prefix a/`, /--prefix has no effect with --from-etcd/],

@@ -131,8 +131,8 @@ test("--no-gossip refuses what it could not honour", async () => {
     ["", /needs --seed/],
     [`${seed} --id 1`, /for nodes without --id/],
     [`${seed} --gossip-addr 127.0.0.1:2`, /--public-addr names/],
-    [`${seed} --cluster-id x`, /--cluster-id has no effect/],
-    ["--demo", /can't be used with --demo/],
+    [`${seed} --cluster-id x`, /--cluster-id can't be used with --no-gossip/],
+    ["--demo", /--demo can't be used with --no-gossip/],
   ] as const) {
     const { code, err } = await runCommand(`node --no-gossip ${more}`.trim().split(" "));
     assert.equal(code, 2, err);

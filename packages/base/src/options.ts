@@ -16,6 +16,8 @@ export interface NumberRange {
 
 export interface NumberDeclaration extends NumberRange {
   readonly default: number;
+  /** @internal The help of the flag, in a table whose numbers are all flags of `caucus node`. */
+  readonly doc?: string;
 }
 
 /**

@@ -7,6 +7,7 @@ export {
   type CommandContext,
   type CommandOptions,
   defineCommand,
+  forDemos,
 } from "./command/command.ts";
 export { commandNamed, defineCommandGroup } from "./command/command-group.ts";
 export { commandFirst, withSubcommands } from "./command/command-words.ts";
@@ -52,23 +53,27 @@ export {
   unwrap,
 } from "./options/layers.ts";
 export { type ParseResult, type ParserOptions, parseOptions } from "./options/option-parser.ts";
+export { checkRules, rulesText, setOptions, withRules } from "./options/option-rules.ts";
 export {
   type AnySchema,
+  allDeclared,
   allowedText,
   type ChoiceOption,
+  type DeclaredOption,
   declared,
   defaultText,
   type FlagOption,
+  type FlagsOf,
   type IntegerOption,
   isList,
   namesOf,
   type OptionGroup,
-  type OptionSchema,
   type OptionSpec,
   type OptionValue,
   optionName,
   type PathOption,
   type RevisionOption,
+  schemaOfGroups,
   type TableKeys,
   type TableListOption,
 } from "./options/option-schema.ts";

@@ -5,6 +5,7 @@ import {
   optionName,
   usageText,
   variableName,
+  withSubcommands,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
 import { FENCE_SCHEMA } from "../src/commands/client/fence.ts";
@@ -30,11 +31,20 @@ export async function commandsPage(): Promise<string> {
     HEAD,
     section(
       "Single commands",
-      all.filter(({ subcommands }) => subcommands.length === 0),
+      all.filter(({ isForDemos, subcommands }) => subcommands.length === 0 && !isForDemos),
     ),
     ...all
       .filter(({ subcommands }) => subcommands.length > 0)
-      .map((group) => section(`caucus ${group.name}`, [group])),
+      .map((group) =>
+        section(
+          `caucus ${group.name}`,
+          group.subcommands.filter(({ isForDemos }) => !isForDemos),
+        ),
+      ),
+    section(
+      "Commands for local demos",
+      withSubcommands(all).filter(({ isForDemos }) => isForDemos),
+    ),
     `## Client options\n\n${meaningsOf(OF_CLIENT)}`,
     `## Fencing options\n\n${meaningsOf(FENCE_SCHEMA)}`,
     `## Exit codes\n\n${table(["code", "meaning"], exits)}`,

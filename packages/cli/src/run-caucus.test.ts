@@ -17,7 +17,7 @@ import {
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, DEFAULT_ENDPOINTS } from "@caucus/cli-base/internal/client";
 import { createNodeCommand } from "@caucus/daemon/internal";
-import { LOG_SCHEMA, type LogFlags } from "@caucus/daemon/internal/options";
+import { LOG_SCHEMA } from "@caucus/daemon/internal/options";
 import { sourceOf } from "../test/source-of.ts";
 import { STATUS_COMMAND } from "./commands/cluster/status-command.ts";
 import { DEMO_COMMAND } from "./commands/demo/demo-command.ts";
@@ -115,7 +115,7 @@ describe("caucus", () => {
   it("S0-26, S1-29: reads the level of logs from RUST_LOG, unless it is more than a level", async () => {
     const levelOf = async (environment: Environment): Promise<string> => {
       let level = "";
-      const probe = defineCommand<LogFlags>({
+      const probe = defineCommand({
         name: "probe",
         summary: "",
         about: [],
@@ -246,8 +246,8 @@ describe("caucus with what can't be", () => {
       [["--data-dir", "x"], /--data-dir needs --id N/],
       [["--service", "api_gateway", "--shard", "1"], /api_gateway has no shards/],
       [["--listen", "0.0.0.0:10001"], /add --public-addr/],
-      [["--demo", "--id", "1"], /--id can't be used with --demo/],
-      [["--demo", "--seed", "a:1"], /--seed can't be used with --demo/],
+      [["--demo", "--id", "1"], /--demo can't be used with --id/],
+      [["--demo", "--seed", "a:1"], /--demo can't be used with --seed/],
       [["--demo", "--listen", "127.0.0.1:65535"], /must leave room for 5 ports/],
     ] as const) {
       const ran = await run("node", ...argv);

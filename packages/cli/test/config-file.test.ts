@@ -14,7 +14,7 @@ import fc from "fast-check";
 
 const SCHEMA = NODE_SCHEMA as AnySchema;
 
-function read(text: string): ReturnType<typeof mergeLayers<NodeFlags>> {
+function read(text: string): ReturnType<typeof mergeLayers<typeof NODE_SCHEMA>> {
   const read = readConfigLayer(SCHEMA, "n.toml", text);
   return read.kind === "error" ? read : mergeLayers(NODE_SCHEMA, [read.layer]);
 }

@@ -60,8 +60,8 @@ test("a node says which flag of the etcd API is wrong, before it writes anything
   const member = `--id=1 --data-dir=${folder}`;
   const cases: readonly (readonly [string, number, RegExp])[] = [
     [`--etcd-addr=127.0.0.1:${free}`, 2, /--etcd-addr needs --id/],
-    ["--etcd-version=3.5.1", 2, /--etcd-version has no effect without --etcd-addr/],
-    [`${member} --etcd-public-addr=127.0.0.1:${free}`, 2, /no effect without --etcd-addr/],
+    ["--etcd-version=3.5.1", 2, /--etcd-version needs --id/],
+    [`${member} --etcd-public-addr=127.0.0.1:${free}`, 2, /needs --etcd-addr/],
     [`${member} --etcd-addr=0.0.0.0:${free}`, 2, /add --etcd-public-addr/],
     [
       `${member} --etcd-addr=0.0.0.0:${free} --etcd-public-addr=127.0.0.1:${free}`,
@@ -72,7 +72,7 @@ test("a node says which flag of the etcd API is wrong, before it writes anything
     [
       `${member} --etcd-addr=127.0.0.1:${free} --etcd-anonymous-role=r --client-cert-auth`,
       2,
-      /has no effect where clients need a certificate/,
+      /can't be used with --client-cert-auth; .* use --etcd-certificate-role/,
     ],
     [`${member} --etcd-addr=127.0.0.1:${inUse}`, 3, /in use .*--etcd-addr/],
     [`${member} --etcd-addr=127.0.0.1:${api}`, 2, /--etcd-addr needs a port of its own/],

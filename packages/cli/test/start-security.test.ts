@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { silentLogger } from "@caucus/base";
-import { type Environment, parseOptions } from "@caucus/cli-base/internal";
+import { checkRules, type Environment, parseOptions } from "@caucus/cli-base/internal";
 import { SecurityFiles, startSecurity } from "@caucus/daemon/internal";
 import {
   type AddressFlags,
@@ -31,6 +31,7 @@ async function fileOf(name: string, text: string, mode = 0o600): Promise<string>
 function flagsOf(argv: readonly string[]): SecurityFlags {
   const parsed = parseOptions(SECURITY_SCHEMA, argv);
   assert.ok(parsed.kind === "values");
+  checkRules(SECURITY_SCHEMA, parsed.values);
   return parsed.values;
 }
 

@@ -8,12 +8,7 @@ import {
   type Logger,
   parseAddress,
 } from "@caucus/base";
-import {
-  type CommandContext,
-  type ExitName,
-  optionName,
-  secretSourceOf,
-} from "@caucus/cli-base/internal";
+import { type CommandContext, type ExitName, secretSourceOf } from "@caucus/cli-base/internal";
 import { checkPorts, type StopSignal } from "@caucus/cli-base/internal/process";
 import { checkServiceInfo, type ServiceType, serviceKind } from "@caucus/node/defaults";
 import { gossipRules, httpSettings } from "./options/member-settings.ts";
@@ -47,17 +42,6 @@ const GOSSIP_DISTANCE = 1_000;
  * easy to follow.
  */
 const START_PAUSE_MS = 500;
-
-/** Flags for a single node, which the demo refuses. */
-const REFUSED = [
-  "id",
-  "apiAddr",
-  "rpcAddr",
-  "publicAddr",
-  "healthAddr",
-  "dataDir",
-  "nodeName",
-] as const;
 
 export interface GossipDemo {
   readonly flags: NodeFlags;
@@ -140,6 +124,7 @@ async function startNode(
     publicGossip: gossip,
   };
   const settings: AgentSettings = {
+    flags,
     version: context.version,
     http: httpSettings(flags, addresses),
     addresses,
@@ -162,7 +147,7 @@ async function startNode(
 }
 
 function demoNodes(flags: NodeFlags): readonly DemoNode[] {
-  refuseOthers(flags);
+  refuseOtherService(flags);
   const api = firstAddress(flags.listen ?? FIRST_API, "--listen");
   const gossip =
     flags.gossipAddr === undefined
@@ -186,19 +171,10 @@ function firstAddress(text: string, option: string): { host: string; port: numbe
   );
 }
 
-function refuseOthers(flags: NodeFlags): void {
-  if (flags.noGossip)
-    throw new CaucusError("invalid_argument", "--no-gossip can't be used with --demo");
-  const given = REFUSED.find((field) => flags[field] !== undefined) as string | undefined;
-  const lists = (["join", "seed"] as const).find((field) => (flags[field] ?? []).length > 0);
-  const isOther = (flags.service ?? "api_gateway") !== "api_gateway" || flags.shard !== 0;
-  const field =
-    given ?? lists ?? (flags.bootstrap ? "bootstrap" : isOther ? "service and --shard" : undefined);
-  if (field === undefined) return;
-  throw new CaucusError(
-    "invalid_argument",
-    `--${optionName(field)} can't be used with --demo, which sets it for its five nodes; --listen, --gossip-addr, --cluster-id and the options for gossip timing can`,
-  );
+function refuseOtherService({ service = "api_gateway" }: NodeFlags): void {
+  if (service === "api_gateway") return;
+  const message = "--demo can't be used with --service; it sets that for its five nodes";
+  throw new CaucusError("invalid_argument", message);
 }
 
 function describe({ shard, type }: DemoNode): string {

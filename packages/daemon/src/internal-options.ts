@@ -4,6 +4,7 @@ export { declaredServices, describeService } from "./options/declared-services.t
 export { resolveAgentSettings, resolveMemberSettings } from "./options/member-settings.ts";
 export { planMemory } from "./options/memory-plan.ts";
 export {
+  checkNodeOptions,
   LOG_SCHEMA,
   type LogFlags,
   NODE_GROUPS,

@@ -1,14 +1,13 @@
 /** `caucus node`: runs one node until a signal, the end of its parent process, or a failure. */
 
 import { resolve } from "node:path";
-import { formatAddress, type Logger, parseAddress } from "@caucus/base";
+import { assert, formatAddress, type Logger, parseAddress } from "@caucus/base";
 import { setMemory } from "@caucus/base/internal";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
   EXIT_CODES,
-  ExitError,
   type ExitName,
 } from "@caucus/cli-base/internal";
 import {
@@ -33,7 +32,13 @@ import { runGossipDemo } from "./gossip-demo.ts";
 import { runtimeWarnings } from "./machine/engine-warnings.ts";
 import { resolveAgentSettings, resolveMemberSettings } from "./options/member-settings.ts";
 import { planMemory } from "./options/memory-plan.ts";
-import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "./options/node-schema.ts";
+import {
+  checkNodeOptions,
+  givenOfType,
+  NODE_GROUPS,
+  NODE_SCHEMA,
+  type NodeFlags,
+} from "./options/node-schema.ts";
 import type { Addresses } from "./options/resolve-addresses.ts";
 import type { RunningMember, StartAgent, StartMember } from "./options/settings.ts";
 import { type Protection, startSecurity } from "./start-security.ts";
@@ -46,7 +51,7 @@ import { createStartupMessages, type StartupMessages } from "./startup-messages.
 const SHUTDOWN_LIMIT_MS = 15_000;
 
 export function createNodeCommand(startMember: StartMember, startAgent: StartAgent): CliCommand {
-  return defineCommand<NodeFlags>({
+  return defineCommand({
     name: "node",
     summary: "runs one node of a cluster",
     about: [
@@ -56,6 +61,7 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
     ],
     schema: NODE_SCHEMA,
     groups: NODE_GROUPS,
+    check: checkNodeOptions,
     async run(given, context, _positionals, sources) {
       const { sizes, sumMb, warning } = planMemory(given, sources);
       const flags = { ...given, memoryMb: sumMb, uncommittedBytesMax: sizes.uncommitted };
@@ -145,12 +151,7 @@ async function runNode(
 
 /** Fetches the secret if need be, and adds the members to join. */
 async function invited(flags: NodeFlags, invitationFile: string): Promise<NodeFlags> {
-  if (flags.id === undefined || flags.secretFile === undefined) {
-    throw new ExitError(
-      "usage",
-      "--invitation-file needs --id, and --secret-file to say where the secret is to be kept",
-    );
-  }
+  assert(flags.secretFile !== undefined, "an invitation was let through without --secret-file");
   const { acceptInvitation } = await import("./accept-invitation.ts");
   const members = await acceptInvitation(invitationFile, flags.secretFile);
   return flags.join?.length ? flags : { ...flags, join: members };
@@ -187,7 +188,7 @@ function planOf(
       hosts: http.hosts ?? [],
       start: (protection) =>
         startAgent({ ...settings, http: { ...http, ...protection, logLevel } }, logger),
-      facts: { ...memory, ...(settings.isWithoutGossip && { gossip: "off" }) },
+      facts: { ...memory, ...(flags.noGossip && { gossip: "off" }) },
       messages: undefined,
     };
   }
@@ -309,26 +310,16 @@ function announce(
 
 // `[::]` means all addresses of a machine. Where the system has no IPv6, that is `0.0.0.0`.
 
-const LISTENING = [
-  "listen",
-  "apiAddr",
-  "rpcAddr",
-  "gossipAddr",
-  "healthAddr",
-  "etcdAddr",
-  "dnsAddr",
-] as const;
 const NO_IPV6 = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
 
 /** Returns the flags with addresses on which this system can listen. */
 async function withAnyAddress(given: NodeFlags): Promise<NodeFlags> {
-  const flags = { ...given };
-  for (const field of LISTENING) {
-    const address = given[field] ?? "";
+  const replaced: Record<string, string> = {};
+  for (const [field, address] of givenOfType(given, "address")) {
     const { host, port = 0 } = parseAddress(address) ?? {};
     if (host !== "::") continue;
     const code = await whyNotListen({ address, protocol: "udp" });
-    if (NO_IPV6.includes(code ?? "")) flags[field] = formatAddress({ host: "0.0.0.0", port });
+    if (NO_IPV6.includes(code ?? "")) replaced[field] = formatAddress({ host: "0.0.0.0", port });
   }
-  return flags;
+  return { ...given, ...replaced };
 }

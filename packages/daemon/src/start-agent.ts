@@ -17,7 +17,7 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
   const { addresses, version } = settings;
   const about = { apiAddress: addresses.publicApi, version };
   const options = { ...settings.gossip, security: settings.http.security, logger };
-  const starting = settings.isWithoutGossip
+  const starting = settings.flags.noGossip
     ? undefined
     : startGossip(options, { ...about, raft: undefined });
   const gossip = await starting?.catch((thrown: unknown) => {

@@ -1,4 +1,5 @@
 /** Assembles a member: the node, and the HTTP server on top. */
+import { resolve } from "node:path";
 import { assertNever, CaucusError, type Logger } from "@caucus/base";
 import {
   deniedDirectory,
@@ -15,6 +16,7 @@ import { JwtVerifier } from "@caucus/security";
 import { BackupSchedule } from "./backup/backup-schedule.ts";
 import { withConsulDirectory } from "./consul-directory.ts";
 import { openFilesMax, RAISE_LIMIT, tableFilesLimit } from "./machine/open-files.ts";
+import { givenOfType } from "./options/node-schema.ts";
 import type { MemberSettings, RunningMember, StartProgress } from "./options/settings.ts";
 import { type RunningAudit, startAudit } from "./start-audit.ts";
 import { startHttp } from "./start-http.ts";
@@ -118,12 +120,14 @@ async function startNodeOf(
   filesMax: number | undefined,
   logger: Logger,
 ): Promise<RunningNode> {
-  const tableFiles = tableFilesLimit(settings.maxOpenFiles, filesMax);
+  const tableFiles = tableFilesLimit(settings.flags.maxOpenFiles, filesMax);
   try {
     const gossip = { ...settings.gossip, logger };
     const { security } = settings.http;
     const { dataDirectory } = settings.node;
-    if (dataDirectory !== undefined) await refuseStrayFiles(dataDirectory, settings.namedPaths);
+    // A new data directory may contain the files that options name.
+    const named = givenOfType(settings.flags, "path").map(([, path]) => resolve(path));
+    if (dataDirectory !== undefined) await refuseStrayFiles(dataDirectory, named);
     return await startNode({ ...settings.node, security, tableFiles, gossip, logger });
   } catch (thrown) {
     throw startFailure(CaucusError.from(thrown), settings);

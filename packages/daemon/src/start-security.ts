@@ -5,7 +5,6 @@ import { CaucusError, isLoopback, type Logger, parseAddress } from "@caucus/base
 import { resolveHost } from "@caucus/base/resolve-host";
 import {
   type Environment,
-  optionName,
   readSecretRing,
   readSmallFile,
   secretSourceOf,
@@ -181,12 +180,7 @@ interface FileGroup {
 export class SecurityFiles {
   readonly #groups: FileGroup[] = [];
 
-  /** @throws CaucusError `invalid_argument` if an option lacks another that belongs to it. */
   constructor(flags: SecurityFlags, secretPath: string | undefined) {
-    requireTogether(flags, ["tlsCertFile", "tlsKeyFile"]);
-    requireTogether(flags, ["peerCertFile", "peerKeyFile", "peerCaFile", "peerAllowedNames"]);
-    for (const field of ["clientCertAuth", "clientCrlFile", "clientAllowedNames"] as const)
-      if (isGiven(flags[field])) requireTogether(flags, [field, "clientCaFile"]);
     this.#add([secretPath], ([text = ""]) => ({ ring: parseSecretRing(text, "the file") }));
     this.#add([flags.tlsCertFile, flags.tlsKeyFile], ([cert = "", key = ""]) => {
       checkCertifiedKey({ cert, key }, Date.now());
@@ -265,18 +259,4 @@ async function takeChange(
   }
   group.taken = texts.join();
   return true;
-}
-
-function isGiven(value: SecurityFlags[keyof SecurityFlags]): boolean {
-  return String(value || "") !== "";
-}
-
-function requireTogether(flags: SecurityFlags, fields: readonly (keyof SecurityFlags)[]): void {
-  const given = fields.find((field) => isGiven(flags[field]));
-  const missing = fields.find((field) => !isGiven(flags[field]));
-  if (given === undefined || missing === undefined) return;
-  throw new CaucusError(
-    "invalid_argument",
-    `--${optionName(given)} needs --${optionName(missing)}`,
-  );
 }

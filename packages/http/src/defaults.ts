@@ -8,50 +8,62 @@ export { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
 
 const MIB = 1_024 * 1_024;
 
-/** The limits and timeouts of the server. */
+/** The limits and timeouts of the server. {@link HTTP_OPTIONS} describes each. */
 export interface HttpLimits {
-  /** Largest request body. Default 10 MiB: in JSON, each byte of a value may take 6 bytes. */
   readonly bodyLimitBytes: number;
-  /** Maximum number of clients of `/api/cluster/events`; any more get 503. Default 64. */
   readonly eventClientsMax: number;
-  /**
-   * Interval between pings to the clients of WebSockets. The client must answer within it. Default
-   * 30,000.
-   */
   readonly eventPingMs: number;
-  /**
-   * Maximum number of open client connections. At the limit, a new connection replaces an idle one.
-   * gRPC connections and those whose protocol is not known yet do not count. Default 4,096.
-   */
   readonly connectionsMax: number;
-  /** Timeout for the first bytes of a connection, which tell HTTP from gRPC. Default 5,000. */
   readonly sniffTimeoutMs: number;
-  /** Timeout for the head of a request. Default 10,000. */
   readonly headersTimeoutMs: number;
-  /** Timeout for a whole request, including its body. Default 30,000. */
   readonly requestTimeoutMs: number;
-  /** Idle timeout of a connection. Waiting for a slow answer counts as idle. Default 75,000. */
   readonly connectionTimeoutMs: number;
-  /** How long `close` waits for requests in progress before it cuts them. Default 3,000. */
   readonly closeGraceMs: number;
-  /** A request that takes this long is logged, with where its time went. Default 500. */
   readonly slowRequestMs: number;
 }
 
-/** The default and the range of each limit and timeout. */
+/** The default, the range and the help of each limit and timeout. Each is a flag of `caucus node`. */
 export const HTTP_OPTIONS: NumberOptions<HttpLimits> = {
-  bodyLimitBytes: { default: 10 * MIB, min: 1_024, max: 1_024 * MIB, unit: "bytes" },
-  eventClientsMax: { default: 64, max: 100_000, unit: "clients" },
-  eventPingMs: timeout(30_000),
-  connectionsMax: { default: 4_096, max: 1_000_000, unit: "connections" },
-  sniffTimeoutMs: timeout(5_000),
-  headersTimeoutMs: timeout(10_000),
-  requestTimeoutMs: timeout(30_000),
-  connectionTimeoutMs: timeout(75_000),
-  closeGraceMs: timeout(3_000),
-  slowRequestMs: timeout(500),
+  bodyLimitBytes: {
+    default: 10 * MIB,
+    min: 1_024,
+    max: 1_024 * MIB,
+    unit: "bytes",
+    doc: "The largest request body. JSON can need six bytes for each byte of a value. Requests above 32 KiB share a budget of four times this, and wait while it is full. Unless this is set, that budget shrinks with --memory-mb.",
+  },
+  eventClientsMax: {
+    default: 64,
+    max: 100_000,
+    unit: "clients",
+    doc: "The most clients that can follow /api/cluster/events at once; more get 503.",
+  },
+  eventPingMs: timeout(
+    30_000,
+    "How often to ping the clients of /api/cluster/events and /api/socket.",
+  ),
+  connectionsMax: {
+    default: 4_096,
+    max: 1_000_000,
+    unit: "connections",
+    doc: "The most open connections of HTTP clients. A further client replaces the connection that has been idle for longest; if none is idle, it gets 503. Connections between nodes don't count. The limit on open files can lower this.",
+  },
+  sniffTimeoutMs: timeout(
+    5_000,
+    "How long to wait for the first bytes of a connection, which tell HTTP from gRPC.",
+  ),
+  headersTimeoutMs: timeout(10_000, "How long to wait for the whole head of a request."),
+  requestTimeoutMs: timeout(30_000, "How long to wait for a whole request with its body."),
+  connectionTimeoutMs: timeout(75_000, "Closes a connection after this time without traffic."),
+  closeGraceMs: timeout(
+    3_000,
+    "How long a stopping node waits for requests in progress before it closes their connections.",
+  ),
+  slowRequestMs: timeout(
+    500,
+    "Logs a warning for a request that takes this long, with where its time went.",
+  ),
 };
 
-function timeout(fallbackMs: number): NumberDeclaration {
-  return { default: fallbackMs, max: 600_000, unit: "ms" };
+function timeout(fallbackMs: number, doc: string): NumberDeclaration {
+  return { default: fallbackMs, max: 600_000, unit: "ms", doc };
 }

@@ -1,38 +1,13 @@
 import {
+  type AnySchema,
   FIRST_NODE_SCHEMA,
-  type FirstNodeFlags,
+  type FlagsOf,
   HELD_LEVELS,
-  type OptionSchema,
 } from "@caucus/cli-base/internal";
-
-/** The flags of both `caucus import --from-etcd` and `--from-consul`. */
-export interface TargetFlags extends FirstNodeFlags {
-  readonly dataDir: string | undefined;
-  readonly holdStateLevel: number | undefined;
-}
-
-export interface FromConsulFlags {
-  readonly fromConsul: string | undefined;
-  readonly consulTokenFile: string | undefined;
-  readonly consulCaFile: string | undefined;
-  readonly consulCertFile: string | undefined;
-  readonly consulKeyFile: string | undefined;
-}
-
-export interface FromEtcdFlags {
-  readonly fromEtcd: string | undefined;
-  readonly follow: boolean;
-  readonly etcdCaFile: string | undefined;
-  readonly etcdCertFile: string | undefined;
-  readonly etcdKeyFile: string | undefined;
-  readonly etcdUser: string | undefined;
-  readonly etcdPasswordFile: string | undefined;
-  readonly etcdPassword: string | undefined;
-}
 
 const FILE = { type: "path", placeholder: "FILE" } as const;
 
-export const TARGET_SCHEMA: OptionSchema<TargetFlags> = {
+export const TARGET_SCHEMA = {
   dataDir: {
     type: "path",
     placeholder: "DIR",
@@ -45,9 +20,11 @@ export const TARGET_SCHEMA: OptionSchema<TargetFlags> = {
     defaultText: "the newest",
     doc: "The state level of the new cluster. Its members need the same option to stay there.",
   },
-};
+} as const satisfies AnySchema;
 
-export const FROM_CONSUL_SCHEMA: OptionSchema<FromConsulFlags> = {
+export type TargetFlags = FlagsOf<typeof TARGET_SCHEMA>;
+
+export const FROM_CONSUL_SCHEMA = {
   fromConsul: {
     type: "text",
     placeholder: "URL",
@@ -62,9 +39,11 @@ export const FROM_CONSUL_SCHEMA: OptionSchema<FromConsulFlags> = {
   consulCaFile: { ...FILE, defaultText: "the CAs of Node.js", doc: "The CA of Consul, as PEM." },
   consulCertFile: { ...FILE, doc: "A client certificate for Consul, as PEM." },
   consulKeyFile: { ...FILE, doc: "The private key of --consul-cert-file." },
-};
+} as const satisfies AnySchema;
 
-export const FROM_ETCD_SCHEMA: OptionSchema<FromEtcdFlags> = {
+export type FromConsulFlags = FlagsOf<typeof FROM_CONSUL_SCHEMA>;
+
+export const FROM_ETCD_SCHEMA = {
   fromEtcd: {
     type: "text",
     placeholder: "URL",
@@ -74,6 +53,7 @@ export const FROM_ETCD_SCHEMA: OptionSchema<FromEtcdFlags> = {
   follow: {
     type: "flag",
     settableBy: "flag",
+    excludes: ["dryRun"],
     doc: 'Copies while the clients of etcd work, and follows their changes. Once the writers have stopped, type "finish" or send SIGUSR2.',
   },
   etcdCaFile: { ...FILE, defaultText: "the CAs of Node.js", doc: "The CA of etcd, as PEM." },
@@ -86,4 +66,6 @@ export const FROM_ETCD_SCHEMA: OptionSchema<FromEtcdFlags> = {
     settableBy: "environment",
     doc: "Instead of --etcd-password-file.",
   },
-};
+} as const satisfies AnySchema;
+
+export type FromEtcdFlags = FlagsOf<typeof FROM_ETCD_SCHEMA>;

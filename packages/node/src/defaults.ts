@@ -17,20 +17,33 @@ export {
   type AutopilotConfig,
 } from "./membership/autopilot/autopilot-options.ts";
 
-/** Limits of the node itself. */
+/** Limits of the node itself. {@link NODE_OPTIONS} describes each. */
 export interface NodeLimits {
-  /** How long gossip must show no cluster before this node creates one, in ms. */
   readonly gossipLookMs: number;
-  /** Maximum number of open watches. */
   readonly watchesMax: number;
-  /** Room that is set aside for when the disk is full; 0 chooses it by the size of the disk. */
   readonly diskReserveBytes: number;
 }
 
 export const NODE_OPTIONS: NumberOptions<NodeLimits> = {
-  gossipLookMs: { default: 3_000, min: 0, max: 600_000, unit: "ms" },
-  watchesMax: { default: 100_000, max: 1_000_000, unit: "watches" },
-  diskReserveBytes: { default: 0, min: 0, unit: "bytes" },
+  gossipLookMs: {
+    default: 3_000,
+    min: 0,
+    max: 600_000,
+    unit: "ms",
+    doc: "How long --bootstrap and --bootstrap-expect look for an existing cluster in gossip before they create one.",
+  },
+  watchesMax: {
+    default: 100_000,
+    max: 1_000_000,
+    unit: "watches",
+    doc: "The most watches of keys that can be open at once. Further clients must wait or use another node.",
+  },
+  diskReserveBytes: {
+    default: 0,
+    min: 0,
+    unit: "bytes",
+    doc: "Room that the node sets aside, so that deletes and compaction still work when its disk is full. 0 means an eighth of the file system, from 16 to 256 MiB.",
+  },
 };
 
 /** The name of the gossip cluster unless another is given. */

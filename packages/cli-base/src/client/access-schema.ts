@@ -1,20 +1,8 @@
-import type { OptionSchema } from "../options/option-schema.ts";
-
-/** Whom a command trusts, and who it is. */
-export interface AccessFlags {
-  readonly caFile: string | undefined;
-  readonly caPin: string | undefined;
-  readonly tokenFile: string | undefined;
-  readonly token: string | undefined;
-  readonly certFile: string | undefined;
-  readonly keyFile: string | undefined;
-  readonly secretFile: string | undefined;
-  readonly secret: string | undefined;
-}
+import type { AnySchema, FlagsOf } from "../options/option-schema.ts";
 
 const FILE = { type: "path", placeholder: "FILE" } as const;
 
-export const ACCESS_SCHEMA: OptionSchema<AccessFlags> = {
+export const ACCESS_SCHEMA = {
   caFile: { ...FILE, doc: "The CAs that vouch for the nodes, as PEM." },
   caPin: {
     type: "text",
@@ -30,6 +18,8 @@ export const ACCESS_SCHEMA: OptionSchema<AccessFlags> = {
     doc: "The secret of the cluster. It gives the CA, and makes you root unless you also give a token or certificate. It is never sent.",
   },
   secret: { type: "text", settableBy: "environment", doc: "Instead of --secret-file." },
-};
+} as const satisfies AnySchema;
+
+export type AccessFlags = FlagsOf<typeof ACCESS_SCHEMA>;
 
 export const ACCESS_FIELDS = Object.keys(ACCESS_SCHEMA) as readonly (keyof AccessFlags)[];

@@ -6,17 +6,9 @@ import {
   nodeTransport,
   type Transport,
 } from "@caucus/client";
-import { declared, type OptionSchema } from "../options/option-schema.ts";
+import { type AnySchema, declared, type FlagsOf } from "../options/option-schema.ts";
 import { accessOptions } from "./access-options.ts";
-import { ACCESS_SCHEMA, type AccessFlags } from "./access-schema.ts";
-
-/** The flags of every command that talks to a cluster. */
-export interface ClientFlags extends AccessFlags {
-  readonly profile: string | undefined;
-  readonly endpoint: readonly string[];
-  readonly json: boolean;
-  readonly timeoutMs: number;
-}
+import { ACCESS_SCHEMA } from "./access-schema.ts";
 
 /**
  * The three nodes of `caucus demo`, any of which may be down, and the default address of `caucus
@@ -29,7 +21,7 @@ export const DEFAULT_ENDPOINTS: readonly string[] = [
   "http://127.0.0.1:10000",
 ];
 
-export const CLIENT_SCHEMA: OptionSchema<ClientFlags> = {
+export const CLIENT_SCHEMA = {
   endpoint: {
     type: "endpoint-list",
     default: DEFAULT_ENDPOINTS,
@@ -43,7 +35,9 @@ export const CLIENT_SCHEMA: OptionSchema<ClientFlags> = {
     doc: "Takes addresses, CA and credential from this profile; see caucus profile.",
   },
   ...ACCESS_SCHEMA,
-};
+} as const satisfies AnySchema;
+
+export type ClientFlags = FlagsOf<typeof CLIENT_SCHEMA>;
 
 export function clientOf(
   flags: Pick<ClientFlags, "endpoint"> & Partially<ClientFlags>,

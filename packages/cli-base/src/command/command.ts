@@ -1,13 +1,16 @@
 /** Defines commands from a schema of their options and a function, and runs them. */
+
 import { CaucusError } from "@caucus/base";
 import { accessLayer } from "../client/access-layers.ts";
 import { describeSource, type Layer, type Sources, unwrap } from "../options/layers.ts";
 import { type Positional, parseOptions } from "../options/option-parser.ts";
+import { checkRules } from "../options/option-rules.ts";
 import {
   type AnySchema,
+  type FlagsOf,
   type OptionGroup,
-  type OptionSchema,
   optionName,
+  type WithoutStrayFields,
 } from "../options/option-schema.ts";
 import { type Environment, readEnvironment } from "../options/read-environment.ts";
 import type { TextSink } from "../output/console-logger.ts";
@@ -43,20 +46,22 @@ export interface CliCommand extends CommandHelp {
   run(argv: readonly string[], context: CommandContext): Promise<Exit>;
 }
 
-export interface CommandOptions<Values> {
+export interface CommandOptions<Schema extends AnySchema> {
   readonly name: string;
   readonly summary: string;
   readonly about: readonly string[];
   /** If the schema has an option `conf`, the command also reads a configuration file. */
-  readonly schema: OptionSchema<Values>;
+  readonly schema: Schema & NoInfer<WithoutStrayFields<Schema>>;
   /** All options, grouped under headings. Default: no headings. */
   readonly groups?: readonly OptionGroup[];
   /** Default none. */
   readonly positionals?: readonly Positional[];
   /** Default none. */
   readonly otherWords?: readonly string[];
+  /** Throws for options that don't go together. Default: by the rules in the schema. */
+  readonly check?: (values: FlagsOf<Schema>) => void;
   run(
-    values: Values,
+    values: FlagsOf<Schema>,
     context: CommandContext,
     positionals: readonly string[],
     sources: Sources,
@@ -64,12 +69,14 @@ export interface CommandOptions<Values> {
 }
 
 /** Combines a schema with the function that receives the parsed values. */
-export function defineCommand<Values>(options: CommandOptions<Values>): CliCommand {
+export function defineCommand<const Schema extends AnySchema>(
+  options: CommandOptions<Schema>,
+): CliCommand {
   const help: CommandHelp = {
     name: options.name,
     summary: options.summary,
     about: options.about,
-    schema: options.schema as AnySchema,
+    schema: options.schema,
     groups: options.groups ?? [],
     positionals: options.positionals ?? [],
     subcommands: [],
@@ -100,6 +107,8 @@ export function defineCommand<Values>(options: CommandOptions<Values>): CliComma
           throw new ExitError("usage", parsed.message + usageOfConf(help, argv.at(-1)));
         case "values":
           try {
+            if (options.check === undefined) checkRules(options.schema, parsed.values);
+            else options.check(parsed.values);
             return await options.run(parsed.values, context, parsed.positionals, parsed.sources);
           } catch (thrown) {
             throw withOrigins(withHint(thrown, parsed.sources), help.schema, parsed.sources);
@@ -107,6 +116,11 @@ export function defineCommand<Values>(options: CommandOptions<Values>): CliComma
       }
     },
   };
+}
+
+/** Marks a command that only runs nodes on this machine, to try Caucus out. */
+export function forDemos(command: CliCommand): CliCommand {
+  return { ...command, isForDemos: true };
 }
 
 /** The layers below the flags: the environment, then the configuration file that `conf` names. */

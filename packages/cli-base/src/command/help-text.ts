@@ -1,6 +1,7 @@
 /** Writes the help texts, from the same schemas that are used to parse the options. */
 
 import type { Positional } from "../options/option-parser.ts";
+import { rulesText } from "../options/option-rules.ts";
 import {
   type AnySchema,
   allowedText,
@@ -34,6 +35,8 @@ export interface CommandHelp {
    * suggestion.
    */
   readonly otherWords: readonly string[];
+  /** Commands for local demos are listed apart from those for a real cluster. */
+  readonly isForDemos?: boolean;
 }
 
 /** `caucus help`. */
@@ -43,9 +46,7 @@ export function overviewText(version: string, commands: readonly CommandHelp[]):
     "",
     "Usage: caucus COMMAND [OPTIONS]",
     "",
-    "Commands:",
     ...commandLines(commands),
-    "",
     "caucus COMMAND --help lists the options of a command with their defaults.",
     "",
     ...exitLines(),
@@ -55,7 +56,20 @@ export function overviewText(version: string, commands: readonly CommandHelp[]):
 
 function commandLines(commands: readonly CommandHelp[]): readonly string[] {
   const width = Math.max(...commands.map((command) => command.name.length)) + 2;
-  return commands.map((command) => `  ${command.name.padEnd(width)}${command.summary}`);
+  const section = (title: string, listed: readonly CommandHelp[]): readonly string[] =>
+    listed.length === 0
+      ? []
+      : [title, ...listed.map(({ name, summary }) => `  ${name.padEnd(width)}${summary}`), ""];
+  return [
+    ...section(
+      "Commands:",
+      commands.filter(({ isForDemos }) => !isForDemos),
+    ),
+    ...section(
+      "Commands for local demos:",
+      commands.filter(({ isForDemos }) => isForDemos),
+    ),
+  ];
 }
 
 function exitLines(): readonly string[] {
@@ -68,7 +82,7 @@ export function commandText(command: CommandHelp): string {
   const { name, positionals, subcommands } = command;
   const about = command.about.flatMap((paragraph) => [...wrap(paragraph, ""), ""]);
   if (subcommands.length > 0) {
-    const commands = ["Commands:", ...commandLines(subcommands), ""];
+    const commands = commandLines(subcommands);
     return [`Usage: caucus ${name} COMMAND`, "", ...about, ...commands, ...exitLines(), ""].join(
       "\n",
     );
@@ -82,7 +96,7 @@ export function commandText(command: CommandHelp): string {
     "",
     ...(command.groups.length === 0
       ? schemaLines(command.schema)
-      : command.groups.flatMap(({ schema, title }) => [`${title}:`, "", ...schemaLines(schema)])),
+      : command.groups.flatMap(groupLines)),
     "  -h, --help",
     `${INDENT}This text.`,
     "",
@@ -106,6 +120,15 @@ export function usageText({ name, positionals }: CommandHelp): string {
   return `caucus ${name}${places(false)} [OPTIONS]${places(true)}`;
 }
 
+function groupLines({ about, schema, title }: OptionGroup): readonly string[] {
+  return [
+    `${title}:`,
+    "",
+    ...(about === undefined ? [] : [...wrap(about, "  "), ""]),
+    ...schemaLines(schema),
+  ];
+}
+
 function schemaLines(schema: AnySchema): readonly string[] {
   return Object.entries(schema).flatMap(([field, spec]) => optionLines(optionName(field), spec));
 }
@@ -122,6 +145,7 @@ function optionLines(name: string, spec: OptionSpec): string[] {
   const fallback = defaultText(spec);
   const required = "required" in spec && spec.required === true;
   const facts = [
+    ...rulesText(spec),
     spec.type === "flag" ? undefined : `Allowed: ${allowedText(spec)}.`,
     isList(spec)
       ? `Repeatable${spec.type === "text-list" ? "" : ", or separated by commas"}.${spec.type === "pair-list" ? " A comma is part of the value if no KEY= follows it, or if the value has a = of its own." : ""}`

@@ -1,17 +1,12 @@
 /** What the commands share that make the first node of a new cluster: options, errors and advice. */
+
 import { CaucusError } from "@caucus/base";
 import { ExitError, isDiskFull, systemCode } from "../command/exit-codes.ts";
-import type { OptionSchema } from "../options/option-schema.ts";
+import type { AnySchema, FlagsOf } from "../options/option-schema.ts";
 import { deniedDirectory } from "./denied-directory.ts";
 import { withInodes } from "./inodes.ts";
 
-/** The flags of the commands that make the first node of a new cluster. */
-export interface FirstNodeFlags {
-  readonly id: number;
-  readonly storage: "auto" | "rocksdb" | "lmdb";
-}
-
-export const FIRST_NODE_SCHEMA: OptionSchema<FirstNodeFlags> = {
+export const FIRST_NODE_SCHEMA = {
   id: { type: "integer", default: 1, doc: "The --id with which the node will be started." },
   storage: {
     type: "choice",
@@ -19,7 +14,9 @@ export const FIRST_NODE_SCHEMA: OptionSchema<FirstNodeFlags> = {
     default: "auto",
     doc: "The storage engine. It need not be that of the old cluster.",
   },
-};
+} as const satisfies AnySchema;
+
+export type FirstNodeFlags = FlagsOf<typeof FIRST_NODE_SCHEMA>;
 
 interface FirstNode {
   readonly cluster: string;

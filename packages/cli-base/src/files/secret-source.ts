@@ -1,4 +1,5 @@
 /** Finds the secret of a command: in a file, in the environment, or among systemd's credentials. */
+
 import { existsSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -6,25 +7,23 @@ import { CaucusError, decodeText } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
 import type { SecretRing } from "@caucus/security";
 import { systemCode } from "../command/exit-codes.ts";
-import type { OptionSchema } from "../options/option-schema.ts";
+import type { AnySchema, FlagsOf } from "../options/option-schema.ts";
 import { type Environment, SECRET_VARIABLE } from "../options/read-environment.ts";
 import { secretFileAt, TEXT_FILE_BYTES_MAX } from "./text-file.ts";
 
 /** The name for `LoadCredential=` in a systemd unit. */
 const CREDENTIAL = "caucus-secret";
 
-export interface SecretFlags {
-  readonly secretFile: string | undefined;
-}
-
-export const SECRET_SCHEMA: OptionSchema<SecretFlags> = {
+export const SECRET_SCHEMA = {
   secretFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: `the variable ${SECRET_VARIABLE}, else the systemd credential ${CREDENTIAL}, else none`,
     doc: "A file with the line that caucus secret create prints, or a folder that has it under the name secret. During a rotation it has two lines, of which the first is used and both are accepted.",
   },
-};
+} as const satisfies AnySchema;
+
+export type SecretFlags = FlagsOf<typeof SECRET_SCHEMA>;
 
 export type SecretSource =
   | { readonly kind: "file" | "credential"; readonly path: string }

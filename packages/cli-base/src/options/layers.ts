@@ -6,7 +6,7 @@ import { ExitError } from "../command/exit-codes.ts";
 import {
   type AnySchema,
   defaultValue,
-  type OptionSchema,
+  type FlagsOf,
   type OptionValue,
   optionName,
 } from "./option-schema.ts";
@@ -63,13 +63,13 @@ export type SettingsResult<Values> =
   | InvalidValue;
 
 /** For each option, the first layer that sets it wins; if none does, the default applies. */
-export function mergeLayers<Values>(
-  schema: OptionSchema<Values>,
+export function mergeLayers<Schema extends AnySchema>(
+  schema: Schema,
   layers: readonly Layer[],
-): SettingsResult<Values> {
+): SettingsResult<FlagsOf<Schema>> {
   const values: Record<string, OptionValue> = {};
   const sources: Record<string, Source> = {};
-  for (const [field, spec] of Object.entries(schema as AnySchema)) {
+  for (const [field, spec] of Object.entries(schema)) {
     const given = layers.find((layer) => layer.has(field))?.get(field);
     if (given === undefined) {
       if ("required" in spec && spec.required === true) {
@@ -84,7 +84,7 @@ export function mergeLayers<Values>(
     values[field] = parsed.value;
     sources[field] = given.source;
   }
-  return { kind: "settings", values: values as Values, sources };
+  return { kind: "settings", values: values as FlagsOf<Schema>, sources };
 }
 
 /**

@@ -8,7 +8,7 @@ import {
   type RawValue,
   type Sources,
 } from "./layers.ts";
-import { type AnySchema, namesOf, type OptionSchema } from "./option-schema.ts";
+import { type AnySchema, type FlagsOf, namesOf } from "./option-schema.ts";
 import { variableName } from "./read-environment.ts";
 
 export type ParseResult<Values> =
@@ -46,12 +46,12 @@ export interface ParserOptions {
  * Reads `--name value` and `--name=value`; dashes and underscores in names are the same. Options
  * that no source sets get their default. After `--`, nothing is an option.
  */
-export function parseOptions<Values>(
-  schema: OptionSchema<Values>,
+export function parseOptions<Schema extends AnySchema>(
+  schema: Schema,
   argv: readonly string[],
   options: ParserOptions = {},
-): ParseResult<Values> {
-  const collected = collect(schema as AnySchema, argv, options.positionals ?? []);
+): ParseResult<FlagsOf<Schema>> {
+  const collected = collect(schema, argv, options.positionals ?? []);
   if (collected.kind !== "collected") return collected;
   const { layer, positionals } = collected;
   const merged = mergeLayers(schema, options.layers?.(layer) ?? [layer]);

@@ -4,7 +4,14 @@
  * this description. Values are parsed from text by the same rules, whichever source they come from.
  */
 
-import { type NumberDeclaration, type NumberRange, numberOption, rangeText } from "@caucus/base";
+import {
+  assert,
+  type NumberDeclaration,
+  type NumberOptions,
+  type NumberRange,
+  numberOption,
+  rangeText,
+} from "@caucus/base";
 import { TIME_EXAMPLES } from "./given-time.ts";
 
 interface OptionBase {
@@ -19,6 +26,14 @@ interface OptionBase {
    * a configuration file; tables only there. Secrets are only for the environment: every user can see arguments.
    */
   readonly settableBy?: "flag" | "environment" | "flag-or-environment" | "file";
+  /** For `caucus node`: the other kind of node refuses this option. */
+  readonly appliesTo?: "member" | "agent";
+  /** The fields of options that must be set if this one is. An option at its default is not set. */
+  readonly requires?: readonly string[];
+  /** The fields of options that must not be set if this one is. */
+  readonly excludes?: readonly string[];
+  /** Follows the message about a broken rule of this option. */
+  readonly hint?: string;
 }
 
 /** `--bootstrap`, or `--bootstrap=false`. */
@@ -177,74 +192,85 @@ export type ListOption =
 
 export type OptionValue = boolean | number | string | readonly string[] | undefined;
 
-/**
- * The kinds of option whose parsed value is a `Value`. Unless `Value` includes undefined, the
- * option must have a default or be required.
- */
-type SpecFor<Value> = [Value] extends [boolean]
-  ? FlagOption & { readonly defaultText?: never }
-  : [Value] extends [boolean | undefined]
-    ? FlagOption & { readonly defaultText: string }
-    : [Value] extends [readonly string[]]
-      ? SpecForList<Value[number]>
-      : [Value] extends [readonly string[] | undefined]
-        ? AddressListOption & { readonly defaultText: string }
-        : [Value] extends [number]
-          ?
-              | NumberOption
-              | (IntegerOption & ({ readonly default: number } | { readonly required: true }))
-          : [Value] extends [number | undefined]
-            ? IntegerOption
-            : number extends Value
-              ? RevisionOption
-              : [Value] extends [string]
-                ? string extends Value
-                  ?
-                      | ((TextOption | AddressOption) & { readonly default: string })
-                      | ((TextOption | PathOption) & { readonly required: true })
-                  : ChoiceOption & { readonly choices: readonly Value[]; readonly default: Value }
-                :
-                    | TextOption
-                    | PathOption
-                    | AddressOption
-                    | (ChoiceOption & { readonly default?: never });
+type Absent<Spec> = Spec extends { readonly default: unknown } | { readonly required: true }
+  ? never
+  : undefined;
 
-type SpecForList<Item extends string> = string extends Item
-  ?
-      | (AddressListOption & { readonly defaultText?: never })
-      | EndpointListOption
-      | HostListOption
-      | OriginListOption
-      | PairListOption
-      | TextListOption
-      | TableListOption
-  : ChoiceListOption & { readonly choices: readonly Item[]; readonly default: readonly Item[] };
+/** An option that is a flag or a list has a value unless `defaultText` says what its absence means. */
+type Undecided<Spec> = Spec extends { readonly defaultText: string } ? undefined : never;
 
-/**
- * The options of one command, in the order of `--help`. `Values` is the type of the parsed values.
- * The field `dataDir` belongs to the option `--data-dir`.
- */
-export type OptionSchema<Values> = { readonly [Name in keyof Values]: SpecFor<Values[Name]> };
+type ValueOf<Spec> = Spec extends FlagOption
+  ? boolean | Undecided<Spec>
+  : Spec extends RevisionOption
+    ? number | string | Absent<Spec>
+    : Spec extends IntegerOption | NumberOption
+      ? number | Absent<Spec>
+      : Spec extends ChoiceOption
+        ? Spec["choices"][number] | Absent<Spec>
+        : Spec extends ChoiceListOption
+          ? readonly Spec["choices"][number][]
+          : Spec extends ListOption | TableListOption
+            ? readonly string[] | Undecided<Spec>
+            : string | Absent<Spec>;
+
+/** The parsed values of a schema. The field `dataDir` belongs to the option `--data-dir`. */
+export type FlagsOf<Schema> = { readonly [Field in keyof Schema]: ValueOf<Schema[Field]> };
+
+type FieldsOf<Spec> = Spec extends unknown ? keyof Spec : never;
+
+/** A schema that is inferred from an argument would otherwise take a misspelt field, such as `defualt`. */
+export type WithoutStrayFields<Schema> = {
+  readonly [Field in keyof Schema]: {
+    readonly [Stray in Exclude<keyof Schema[Field], FieldsOf<OptionSpec>>]?: never;
+  };
+};
 
 /** Options that belong together, for `--help` and the documentation. */
 export interface OptionGroup {
   readonly title: string;
+  /** A paragraph above the options. */
+  readonly about?: string;
   readonly schema: AnySchema;
 }
 
-/** Any schema, when the types of the values don't matter. */
+/** The options of one command, in the order of `--help`. Declare it `as const satisfies AnySchema`. */
 export type AnySchema = Readonly<Record<string, OptionSpec>>;
+
+export type DeclaredOption = NumberOption | (IntegerOption & { readonly default: number });
 
 /**
  * Makes a command-line option from a number that another package declares with its default and
  * range.
  */
-export function declared(
-  option: number | NumberDeclaration,
-  doc: string,
-): NumberOption | (IntegerOption & { readonly default: number }) {
+export function declared(option: number | NumberDeclaration, doc: string): DeclaredOption {
   const number = numberOption(option);
   return { ...number, type: number.mayBeFraction ? "number" : "integer", doc };
+}
+
+/** Makes an option of each number in the table of another package, which has their help too. */
+export function allDeclared<Config>(table: NumberOptions<Config>): {
+  readonly [Field in keyof Config]: DeclaredOption;
+} {
+  const options = Object.entries<number | NumberDeclaration>(table).map(([field, option]) => {
+    const { doc } = numberOption(option);
+    assert(doc !== undefined, `the option ${field} has no doc`);
+    return [field, declared(option, doc)];
+  });
+  return Object.fromEntries(options);
+}
+
+type SchemaOfGroups<Groups> = Groups extends readonly [
+  { readonly schema: infer First },
+  ...infer Rest,
+]
+  ? First & SchemaOfGroups<Rest>
+  : unknown;
+
+/** The options of all groups as one schema. */
+export function schemaOfGroups<Groups extends readonly OptionGroup[]>(
+  groups: Groups,
+): SchemaOfGroups<Groups> {
+  return Object.assign({}, ...groups.map(({ schema }) => schema));
 }
 
 /** `dataDir` → `data-dir`. */

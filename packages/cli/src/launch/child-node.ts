@@ -154,7 +154,7 @@ function agentClientFor(plain: Client, endpoint: string, flags: StartNodeOptions
   return { ...client, health: plain.health };
 }
 
-function argumentsOf(flags: Omit<StartNodeOptions, "onLog">): string[] {
+export function argumentsOf(flags: Omit<StartNodeOptions, "onLog">): string[] {
   return Object.entries(flags).flatMap(([field, given]: [string, unknown]) =>
     [given ?? []].flat().map((value) => `--${optionName(field)}=${value}`),
   );

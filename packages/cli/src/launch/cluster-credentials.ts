@@ -1,9 +1,11 @@
+import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { ChildNode } from "./child-node.ts";
-import type { WaitOptions } from "./waiting.ts";
+import { readSmallFile } from "@caucus/cli-base/internal";
+import type { Client } from "@caucus/client";
 
 const TOKEN_TTL_MS: number = 7 * 86_400_000;
+export const PRIVATE = { mode: 0o600 } as const;
 
 /** What other clients and nodes need to reach a secured cluster. The files go with the cluster. */
 export interface ClusterCredentials {
@@ -16,25 +18,26 @@ export interface ClusterCredentials {
   readonly secretFile: string;
 }
 
+/** Keeps the secret of an earlier cluster in this folder. */
 export async function createSecretFiles(
   folder: string,
 ): Promise<Omit<ClusterCredentials, "token">> {
   const { authorityBundle, createSecret, parseSecretRing } = await import("@caucus/security");
   const [secretFile, caFile] = [join(folder, "secret"), join(folder, "ca.pem")];
-  const secret = createSecret().reveal();
-  const ca = await authorityBundle(parseSecretRing(secret, secretFile));
-  await writeFile(secretFile, secret, { mode: 0o600 });
+  if (!existsSync(secretFile)) await writeFile(secretFile, `${createSecret().reveal()}\n`, PRIVATE);
+  const ca = await authorityBundle(parseSecretRing(await readSmallFile(secretFile), secretFile));
   await writeFile(caFile, ca);
   return { ca, caFile, secretFile };
 }
 
 export async function createAdminToken(
-  nodes: readonly [ChildNode, ...ChildNode[]],
-  { signal }: WaitOptions,
+  clients: readonly Client[],
+  name: string,
+  signal?: AbortSignal,
 ): Promise<string> {
-  const wanted = { name: "test", roles: ["admin"], ttlMs: TOKEN_TTL_MS };
-  const { token } = await nodes[0].client.auth.createToken(wanted, { signal });
+  const wanted = { name, roles: ["admin"], ttlMs: TOKEN_TTL_MS };
+  const { token } = await (clients[0] as Client).auth.createToken(wanted, { signal });
   // After a linearizable read, each member knows the token.
-  await Promise.all(nodes.map(({ client }) => client.get("caucus-ready", { signal })));
+  await Promise.all(clients.map((client) => client.get("caucus-ready", { signal })));
   return token;
 }

@@ -97,7 +97,11 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<C
       await Promise.all(nodes.flatMap((node) => [node.kill(), node.stop()]));
       await home.stopped();
     };
-    const credentials = files && { ...files, token: await createAdminToken(nodes, { signal }) };
+    const clients = nodes.map(({ client }) => client);
+    const credentials = files && {
+      ...files,
+      token: await createAdminToken(clients, "test", signal),
+    };
     const cluster: ChildCluster = {
       nodes,
       endpoints,

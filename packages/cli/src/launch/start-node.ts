@@ -62,8 +62,8 @@ export class NodeHome implements NodeOwner {
     });
   }
 
-  folder(): string {
-    this.#folder ??= new ScratchFolder("caucus-nodes-");
+  folder(prefix = "caucus-nodes-"): string {
+    this.#folder ??= new ScratchFolder(prefix);
     return this.#folder.path;
   }
 
@@ -75,10 +75,17 @@ export class NodeHome implements NodeOwner {
     void node.ended.then(() => this.#running.delete(node));
   }
 
-  async stopped(): Promise<void> {
+  signal(signal: NodeJS.Signals): void {
+    for (const node of this.#running) node.signal(signal);
+  }
+
+  /** With `graceMs`, the nodes have that long to stop in order before they are killed. */
+  async stopped(graceMs = 0): Promise<void> {
     this.#isStopped = true;
-    for (const node of this.#running) node.signal("SIGKILL");
+    this.signal(graceMs === 0 ? "SIGKILL" : "SIGTERM");
+    const limit = setTimeout(() => this.signal("SIGKILL"), graceMs);
     await Promise.all([...this.#running].map(({ ended }) => ended));
+    clearTimeout(limit);
     await Promise.all([this.#ports?.release(), this.#folder?.remove()]);
   }
 }

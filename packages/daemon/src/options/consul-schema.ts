@@ -1,21 +1,12 @@
 import { CaucusError } from "@caucus/base";
-import { type OptionSchema, optionName } from "@caucus/cli-base/internal";
+import { type AnySchema, type FlagsOf, optionName } from "@caucus/cli-base/internal";
 import {
   CONSUL_DEFAULTS,
   type ConsulOptions,
   consulProblem,
 } from "@caucus/consul/internal/options";
 
-/** The flags of `caucus node` for Consul's API. */
-export interface ConsulFlags {
-  readonly datacenter: string;
-  readonly consulVersion: string;
-  readonly consulTokenInUrl: boolean;
-  readonly consulDefaultTokenFile: string | undefined;
-  readonly consulConfigDir: string | undefined;
-}
-
-export const CONSUL_SCHEMA: OptionSchema<ConsulFlags> = {
+export const CONSUL_SCHEMA = {
   datacenter: {
     type: "text",
     placeholder: "NAME",
@@ -36,6 +27,7 @@ export const CONSUL_SCHEMA: OptionSchema<ConsulFlags> = {
     type: "path",
     placeholder: "FILE",
     defaultText: "none",
+    appliesTo: "agent",
     doc: "On an agent with a secret: the token of those clients of Consul's API on loopback that show none. The file is read again every few seconds.",
   },
   consulConfigDir: {
@@ -44,7 +36,9 @@ export const CONSUL_SCHEMA: OptionSchema<ConsulFlags> = {
     defaultText: "none",
     doc: "A directory with Consul's files of services and checks, in HCL or JSON. It is read again on SIGHUP and on consul reload. Other settings in them are ignored, and named in the log.",
   },
-};
+} as const satisfies AnySchema;
+
+export type ConsulFlags = FlagsOf<typeof CONSUL_SCHEMA>;
 
 /** @throws CaucusError `invalid_argument` */
 export function consulSettings(flags: ConsulFlags): Required<ConsulOptions> {

@@ -1,73 +1,61 @@
 import { CaucusError } from "@caucus/base";
-import { declared, type OptionSchema, optionName } from "@caucus/cli-base/internal";
+import { type AnySchema, declared, type FlagsOf, withRules } from "@caucus/cli-base/internal";
 import type { DnsOptions } from "@caucus/dns";
 import { DNS_DOMAIN, DNS_OPTIONS, isDomain } from "@caucus/dns/defaults";
-
-/** The flags of `caucus node` for DNS. */
-export interface DnsFlags {
-  readonly dnsAddr: string | undefined;
-  readonly dnsDomain: string;
-  readonly dnsRole: string | undefined;
-  readonly dnsTokenFile: string | undefined;
-  readonly dnsAnonymous: boolean;
-  readonly dnsTtlSeconds: number;
-  readonly dnsUdpBytesPerSecond: number;
-}
 
 export interface DnsSettings extends DnsOptions {
   /** The token of Consul with which DNS answers. Without a file, it is the anonymous one. */
   readonly token?: { readonly file: string | undefined } | undefined;
 }
 
-export const DNS_SCHEMA: OptionSchema<DnsFlags> = {
+export const DNS_SCHEMA = {
   dnsAddr: {
     type: "address",
     defaultText: "none",
     doc: "The address on which this node answers DNS queries about services and nodes, by UDP and TCP.",
   },
-  dnsDomain: {
-    type: "text",
-    placeholder: "DOMAIN",
-    default: DNS_DOMAIN,
-    doc: "The end of those names, as in web.service.consul.",
-  },
-  dnsRole: {
-    type: "text",
-    placeholder: "ROLE",
-    defaultText: "none",
-    doc: "DNS has no credentials, so it shows what this role may discover. With a secret, --dns-addr needs this, --dns-token-file or --dns-anonymous.",
-  },
-  dnsTokenFile: {
-    type: "path",
-    placeholder: "FILE",
-    defaultText: "none",
-    doc: "DNS shows what the token of Consul in this file may read. The file is read again every few seconds.",
-  },
-  dnsAnonymous: {
-    type: "flag",
-    default: false,
-    doc: "DNS shows what Consul's anonymous token may read.",
-  },
-  dnsTtlSeconds: declared(DNS_OPTIONS.ttlSeconds, "For how long resolvers may keep an answer."),
-  dnsUdpBytesPerSecond: declared(
-    DNS_OPTIONS.udpBytesPerSecond,
-    "By how much the answers over UDP to one network may exceed its queries. Beyond that, its clients are sent to TCP. Loopback has no limit.",
+  ...withRules(
+    { requires: ["dnsAddr"] },
+    {
+      dnsDomain: {
+        type: "text",
+        placeholder: "DOMAIN",
+        default: DNS_DOMAIN,
+        doc: "The end of those names, as in web.service.consul.",
+      },
+      dnsRole: {
+        type: "text",
+        placeholder: "ROLE",
+        defaultText: "none",
+        doc: "DNS has no credentials, so it shows what this role may discover. With a secret, --dns-addr needs this, --dns-token-file or --dns-anonymous.",
+      },
+      dnsTokenFile: {
+        type: "path",
+        placeholder: "FILE",
+        defaultText: "none",
+        excludes: ["dnsRole"],
+        doc: "DNS shows what the token of Consul in this file may read. The file is read again every few seconds.",
+      },
+      dnsAnonymous: {
+        type: "flag",
+        default: false,
+        excludes: ["dnsRole", "dnsTokenFile"],
+        doc: "DNS shows what Consul's anonymous token may read.",
+      },
+      dnsTtlSeconds: declared(DNS_OPTIONS.ttlSeconds, "For how long resolvers may keep an answer."),
+      dnsUdpBytesPerSecond: declared(
+        DNS_OPTIONS.udpBytesPerSecond,
+        "By how much the answers over UDP to one network may exceed its queries. Beyond that, its clients are sent to TCP. Loopback has no limit.",
+      ),
+    },
   ),
-};
+} as const satisfies AnySchema;
+
+export type DnsFlags = FlagsOf<typeof DNS_SCHEMA>;
 
 /** Undefined without `--dns-addr`. Throws CaucusError `invalid_argument`. */
 export function dnsSettings(flags: DnsFlags): DnsSettings | undefined {
-  if (flags.dnsAddr === undefined) {
-    const given = Object.entries(DNS_SCHEMA).find(
-      ([field, option]) =>
-        flags[field as keyof DnsFlags] !== ("default" in option ? option.default : undefined),
-    );
-    if (given === undefined) return undefined;
-    throw new CaucusError(
-      "invalid_argument",
-      `--${optionName(given[0])} has no effect without --dns-addr`,
-    );
-  }
+  if (flags.dnsAddr === undefined) return undefined;
   const domain = flags.dnsDomain.toLowerCase().replace(/^\.|\.$/g, "");
   if (!isDomain(domain)) {
     const message = `--dns-domain must be a name like consul or sd.example, of at most 100 characters, not ${JSON.stringify(flags.dnsDomain)}`;
@@ -80,10 +68,6 @@ export function dnsSettings(flags: DnsFlags): DnsSettings | undefined {
     dnsTtlSeconds: ttlSeconds,
     dnsUdpBytesPerSecond: udpBytesPerSecond,
   } = flags;
-  if ([role !== undefined, file !== undefined, isAnonymous].filter(Boolean).length > 1) {
-    const message = "use only one of --dns-role, --dns-token-file and --dns-anonymous";
-    throw new CaucusError("invalid_argument", message);
-  }
   const token = isAnonymous || file !== undefined ? { file } : undefined;
   return { domain, role, token, ttlSeconds, udpBytesPerSecond };
 }

@@ -1,6 +1,7 @@
 /** The flags of the etcd port, and the options that they become. */
+
 import { CaucusError, defaultsOf } from "@caucus/base";
-import { declared, type OptionSchema, optionName } from "@caucus/cli-base/internal";
+import { type AnySchema, declared, type FlagsOf, withRules } from "@caucus/cli-base/internal";
 import type { EtcdOptions } from "@caucus/etcd";
 import {
   AUTH_TOKEN_TTL_MS,
@@ -9,72 +10,70 @@ import {
   ETCD_VERSION_PATTERN,
 } from "@caucus/etcd/defaults";
 
-/** The flags of `caucus node` for the etcd API. */
-export interface EtcdFlags {
-  readonly etcdAddr: string | undefined;
-  readonly etcdPublicAddr: string | undefined;
-  readonly etcdVersion: string;
-  readonly etcdOpenMemberList: boolean;
-  readonly etcdClientCertAuth: boolean;
-  readonly etcdCertificateRole: string | undefined;
-  readonly etcdAnonymousRole: string | undefined;
-  readonly etcdAuthTokenTtlMs: number;
-  readonly etcdRequestBytesMax: number;
-  readonly etcdTxnOperationsMax: number;
-}
-
-export const ETCD_SCHEMA: OptionSchema<EtcdFlags> = {
+export const ETCD_SCHEMA = {
   etcdAddr: {
     type: "address",
     defaultText: "none",
+    appliesTo: "member",
     doc: "The address on which a member serves the etcd v3 API: gRPC and its JSON gateway. TLS, rights, the rate limit and the most connections are as for HTTP.",
   },
-  etcdPublicAddr: {
-    type: "address",
-    defaultText: "--etcd-addr, with the host of --public-addr if that is given",
-    doc: "The address at which clients reach that API, as the list of members tells them.",
-  },
-  etcdVersion: {
-    type: "text",
-    placeholder: "3.N.N",
-    default: ETCD_VERSION,
-    doc: "The version of etcd that clients are told. They choose their features by it.",
-  },
-  etcdOpenMemberList: {
-    type: "flag",
-    default: false,
-    doc: "With a secret, tells the members' client addresses to clients without a credential. etcdctl 3.4 needs that for --user with --cluster.",
-  },
-  etcdClientCertAuth: {
-    type: "flag",
-    default: false,
-    doc: "Like --client-cert-auth, but only for the etcd port: the HTTP port still takes passwords and tokens without a certificate.",
-  },
-  etcdCertificateRole: {
-    type: "text",
-    placeholder: "ROLE",
-    defaultText: "none",
-    doc: "A role that every certificate from --client-ca-file has on the etcd port, from state level 11 on. With admin, they may do what an etcd without users allows.",
-  },
-  etcdAnonymousRole: {
-    type: "text",
-    placeholder: "ROLE",
-    defaultText: "none",
-    doc: "With a secret: the role of clients without a credential on the etcd port, from state level 11 on. They still need TLS.",
-  },
-  etcdAuthTokenTtlMs: declared(
-    AUTH_TOKEN_TTL_MS,
-    "How long the token lasts that a client of the etcd API gets for its password.",
+  ...withRules(
+    { appliesTo: "member", requires: ["etcdAddr"] },
+    {
+      etcdPublicAddr: {
+        type: "address",
+        defaultText: "--etcd-addr, with the host of --public-addr if that is given",
+        doc: "The address at which clients reach that API, as the list of members tells them.",
+      },
+      etcdVersion: {
+        type: "text",
+        placeholder: "3.N.N",
+        default: ETCD_VERSION,
+        doc: "The version of etcd that clients are told. They choose their features by it.",
+      },
+      etcdOpenMemberList: {
+        type: "flag",
+        default: false,
+        doc: "With a secret, tells the members' client addresses to clients without a credential. etcdctl 3.4 needs that for --user with --cluster.",
+      },
+      etcdClientCertAuth: {
+        type: "flag",
+        default: false,
+        requires: ["clientCaFile"],
+        doc: "Like --client-cert-auth, but only for the etcd port: the HTTP port still takes passwords and tokens without a certificate.",
+      },
+      etcdCertificateRole: {
+        type: "text",
+        placeholder: "ROLE",
+        defaultText: "none",
+        requires: ["clientCaFile"],
+        doc: "A role that every certificate from --client-ca-file has on the etcd port, from state level 11 on. With admin, they may do what an etcd without users allows.",
+      },
+      etcdAnonymousRole: {
+        type: "text",
+        placeholder: "ROLE",
+        defaultText: "none",
+        excludes: ["etcdClientCertAuth", "clientCertAuth"],
+        hint: "where clients need a certificate, use --etcd-certificate-role",
+        doc: "With a secret: the role of clients without a credential on the etcd port, from state level 11 on. They still need TLS.",
+      },
+      etcdAuthTokenTtlMs: declared(
+        AUTH_TOKEN_TTL_MS,
+        "How long the token lasts that a client of the etcd API gets for its password.",
+      ),
+      etcdRequestBytesMax: declared(
+        ETCD_OPTIONS.requestBytesMax,
+        "The largest request of the etcd API.",
+      ),
+      etcdTxnOperationsMax: declared(
+        ETCD_OPTIONS.txnOperationsMax,
+        "The most conditions, and the most operations in each branch, of a transaction of the etcd API.",
+      ),
+    },
   ),
-  etcdRequestBytesMax: declared(
-    ETCD_OPTIONS.requestBytesMax,
-    "The largest request of the etcd API.",
-  ),
-  etcdTxnOperationsMax: declared(
-    ETCD_OPTIONS.txnOperationsMax,
-    "The most conditions, and the most operations in each branch, of a transaction of the etcd API.",
-  ),
-};
+} as const satisfies AnySchema;
+
+export type EtcdFlags = FlagsOf<typeof ETCD_SCHEMA>;
 
 /** A member is cut off when it has known no leader for this many election timeouts. */
 const CUT_OFF_TIMEOUTS = 3;
@@ -83,57 +82,26 @@ export function cutOffMsOf({ electionTimeoutMs }: { readonly electionTimeoutMs: 
   return Math.max(defaultsOf(ETCD_OPTIONS).cutOffMs, CUT_OFF_TIMEOUTS * electionTimeoutMs);
 }
 
-/** Undefined without `--etcd-addr`. Throws CaucusError `invalid_argument` for flags that need it. */
+/** Undefined without `--etcd-addr`. Throws CaucusError `invalid_argument`. */
 export function etcdSettings(
-  flags: EtcdFlags & {
-    readonly electionTimeoutMs: number;
-    readonly clientCaFile: string | undefined;
-    readonly clientCertAuth: boolean;
-  },
+  flags: EtcdFlags & { readonly electionTimeoutMs: number; readonly clientCertAuth: boolean },
 ): EtcdOptions | undefined {
-  if (flags.etcdAddr !== undefined) {
-    if (!ETCD_VERSION_PATTERN.test(flags.etcdVersion)) {
-      throw new CaucusError(
-        "invalid_argument",
-        `--etcd-version must be three numbers, such as ${ETCD_VERSION}, not ${JSON.stringify(flags.etcdVersion)}`,
-      );
-    }
-    const { etcdCertificateRole: certificateRole, etcdAnonymousRole: anonymousRole } = flags;
-    if (
-      (flags.etcdClientCertAuth || certificateRole !== undefined) &&
-      flags.clientCaFile === undefined
-    ) {
-      throw new CaucusError(
-        "invalid_argument",
-        "--etcd-client-cert-auth and --etcd-certificate-role need --client-ca-file",
-      );
-    }
-    const requiresCertificate = flags.etcdClientCertAuth || flags.clientCertAuth;
-    if (requiresCertificate && anonymousRole !== undefined) {
-      throw new CaucusError(
-        "invalid_argument",
-        "--etcd-anonymous-role has no effect where clients need a certificate; use --etcd-certificate-role",
-      );
-    }
-    return {
-      certificateRole,
-      anonymousRole,
-      requiresCertificate,
-      version: flags.etcdVersion,
-      isMemberListOpen: flags.etcdOpenMemberList,
-      authTokenTtlMs: flags.etcdAuthTokenTtlMs,
-      requestBytesMax: flags.etcdRequestBytesMax,
-      txnOperationsMax: flags.etcdTxnOperationsMax,
-      cutOffMs: cutOffMsOf(flags),
-    };
-  }
-  for (const [field, option] of Object.entries(ETCD_SCHEMA)) {
-    if (flags[field as keyof EtcdFlags] === ("default" in option ? option.default : undefined))
-      continue;
+  if (flags.etcdAddr === undefined) return undefined;
+  if (!ETCD_VERSION_PATTERN.test(flags.etcdVersion)) {
     throw new CaucusError(
       "invalid_argument",
-      `--${optionName(field)} has no effect without --etcd-addr`,
+      `--etcd-version must be three numbers, such as ${ETCD_VERSION}, not ${JSON.stringify(flags.etcdVersion)}`,
     );
   }
-  return undefined;
+  return {
+    certificateRole: flags.etcdCertificateRole,
+    anonymousRole: flags.etcdAnonymousRole,
+    requiresCertificate: flags.etcdClientCertAuth || flags.clientCertAuth,
+    version: flags.etcdVersion,
+    isMemberListOpen: flags.etcdOpenMemberList,
+    authTokenTtlMs: flags.etcdAuthTokenTtlMs,
+    requestBytesMax: flags.etcdRequestBytesMax,
+    txnOperationsMax: flags.etcdTxnOperationsMax,
+    cutOffMs: cutOffMsOf(flags),
+  };
 }

@@ -1,35 +1,26 @@
-import { CaucusError, pickDeclared } from "@caucus/base";
-import { declared, type OptionSchema } from "@caucus/cli-base/internal";
+import { pickDeclared } from "@caucus/base";
+import { type AnySchema, allDeclared, type FlagsOf } from "@caucus/cli-base/internal";
 import type { JwtOptions } from "@caucus/security";
 import {
   JWT_ALGORITHMS,
   JWT_OPTIONS,
   JWT_PUBLIC_ALGORITHMS,
   JWT_ROLES_CLAIM,
-  type JwtAlgorithm,
-  type JwtLimits,
 } from "@caucus/security/defaults";
 
-/** The flags of `caucus node` for JSON Web Tokens. */
-export interface JwtFlags extends JwtLimits {
-  readonly jwtKeysFile: string | undefined;
-  readonly jwtIssuer: string | undefined;
-  readonly jwtAudience: string | undefined;
-  readonly jwtAlgorithms: readonly JwtAlgorithm[];
-  readonly jwtRolesClaim: string;
-  readonly jwtRolesAsWords: boolean;
-}
-
-export const JWT_SCHEMA: OptionSchema<JwtFlags> = {
+export const JWT_SCHEMA = {
   jwtKeysFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "no JWT is accepted",
-    doc: "The keys of your identity provider: a JWK set, or public keys as PEM. Needs --jwt-issuer and --jwt-audience.",
+    appliesTo: "member",
+    requires: ["jwtIssuer", "jwtAudience"],
+    doc: "The keys of your identity provider: a JWK set, or public keys as PEM.",
   },
-  jwtIssuer: { type: "text", doc: "What the claim iss must be." },
+  jwtIssuer: { type: "text", requires: ["jwtKeysFile"], doc: "What the claim iss must be." },
   jwtAudience: {
     type: "text",
+    requires: ["jwtKeysFile"],
     doc: "What the claim aud must be or contain. Give each cluster its own.",
   },
   jwtAlgorithms: {
@@ -47,27 +38,14 @@ export const JWT_SCHEMA: OptionSchema<JwtFlags> = {
     type: "flag",
     doc: "Takes a text in that claim as several roles with spaces between them, as in scope and scp. Only for an issuer whose names never have spaces.",
   },
-  jwtReloadMs: declared(
-    JWT_OPTIONS.jwtReloadMs,
-    "How often the keys are read. The JWTs of a removed key end within this time.",
-  ),
-  jwtLifetimeMsMax: declared(
-    JWT_OPTIONS.jwtLifetimeMsMax,
-    "Refuses a JWT that expires further ahead than this.",
-  ),
-  jwtCachedMax: declared(JWT_OPTIONS.jwtCachedMax, "How many verified JWTs are remembered."),
-};
+  ...allDeclared(JWT_OPTIONS),
+} as const satisfies AnySchema;
 
-/** Throws CaucusError `invalid_argument`. */
+export type JwtFlags = FlagsOf<typeof JWT_SCHEMA>;
+
 export function jwtSettings(flags: JwtFlags): JwtOptions | undefined {
   const { jwtAudience: audience, jwtIssuer: issuer, jwtKeysFile: keysFile } = flags;
-  if ((keysFile ?? issuer ?? audience) === undefined) return undefined;
-  if (keysFile === undefined || issuer === undefined || audience === undefined) {
-    throw new CaucusError(
-      "invalid_argument",
-      "JWTs need all of --jwt-keys-file, --jwt-issuer and --jwt-audience",
-    );
-  }
+  if (keysFile === undefined || issuer === undefined || audience === undefined) return undefined;
   const { jwtAlgorithms: algorithms, jwtRolesClaim: rolesClaim } = flags;
   return {
     ...pickDeclared(JWT_OPTIONS, flags),

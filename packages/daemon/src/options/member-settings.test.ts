@@ -3,13 +3,14 @@ import { isAbsolute } from "node:path";
 import { test } from "node:test";
 import { parseOptions } from "@caucus/cli-base/internal";
 import { resolveMemberSettings } from "./member-settings.ts";
-import { NODE_SCHEMA } from "./node-schema.ts";
+import { checkNodeOptions, NODE_SCHEMA } from "./node-schema.ts";
 import { asksForRegistry } from "./registry-schema.ts";
 import type { MemberSettings } from "./settings.ts";
 
 function settingsOf(argv: readonly string[]): MemberSettings {
   const parsed = parseOptions(NODE_SCHEMA, ["--id", "3", ...argv]);
   assert.ok(parsed.kind === "values");
+  checkNodeOptions(parsed.values);
   return resolveMemberSettings(parsed.values, 3, "1.2.3");
 }
 
@@ -42,7 +43,7 @@ test("refuses options that contradict each other", () => {
   });
   assert.throws(() => settingsOf(["--bootstrap", "--bootstrap-expect", "3"]), {
     code: "invalid_argument",
-    message: /--bootstrap .* --bootstrap-expect .*; use only one of them/,
+    message: /--bootstrap-expect can't be used with --bootstrap; /,
   });
   assert.throws(() => settingsOf(["--heartbeat-ms", "201"]), {
     code: "invalid_argument",
@@ -112,7 +113,7 @@ test("passes everything about HTTP on, and a rate limit with a window", () => {
   assert.deepEqual(limited.http.rateLimit, { max: 5, windowMs: 100 });
   assert.throws(() => settingsOf(["--rate-limit-window-ms", "100"]), {
     code: "invalid_argument",
-    message: /--rate-limit-window-ms has no effect without --rate-limit-max/,
+    message: /--rate-limit-window-ms needs --rate-limit-max/,
   });
 });
 

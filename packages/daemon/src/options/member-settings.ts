@@ -1,7 +1,6 @@
 /** Turns the flags of `caucus node` into the settings of a node. */
 import { resolve } from "node:path";
 import { CaucusError, parseAddress, pickDeclared } from "@caucus/base";
-import { optionName } from "@caucus/cli-base/internal";
 import { HTTP_OPTIONS } from "@caucus/http/defaults";
 import type { GossipOptions } from "@caucus/node";
 import {
@@ -14,10 +13,9 @@ import {
 } from "@caucus/node/defaults";
 import { auditSettings } from "./audit-schema.ts";
 import { backupSettings } from "./backup-schema.ts";
-import { type ConsulFlags, consulSettings } from "./consul-schema.ts";
+import { consulSettings } from "./consul-schema.ts";
 import { dnsSettings } from "./dns-schema.ts";
 import { cutOffMsOf, etcdSettings } from "./etcd-schema.ts";
-import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
 import { type HttpFlags, RATE_LIMIT_WINDOW_MS } from "./http-schema.ts";
 import { jwtSettings } from "./jwt-schema.ts";
 import type { NodeFlags } from "./node-schema.ts";
@@ -30,54 +28,13 @@ export function defaultDataDir(label: number): string {
   return `caucus-data/node-${label}`;
 }
 
-/** Flags that a node without Raft refuses, because they would have no effect. */
-const MEMBER_FLAGS = [
-  "zone",
-  "standby",
-  "rpcAddr",
-  "dataDir",
-  "join",
-  "bootstrap",
-  "bootstrapExpect",
-  "jwtKeysFile",
-  "auditFile",
-  "auditRequired",
-  "backupDir",
-  "backupCommand",
-  "holdStateLevel",
-  "etcdAddr",
-] as const;
-
-const GOSSIP_ONLY_FLAGS = [
-  "clusterId",
-  "gossipSeal",
-  "intervalMs",
-  "phiThreshold",
-  "deadNodeGraceMs",
-  "markedForDeletionGraceMs",
-  "service",
-  "shard",
-] as const;
-
-/** Throws CaucusError `invalid_argument`, also for flags that only a member can use. */
+/** Throws CaucusError `invalid_argument`. */
 export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSettings {
-  for (const field of MEMBER_FLAGS) {
-    const value = flags[field];
-    if (value === undefined || value === false || (Array.isArray(value) && value.length === 0)) {
-      continue;
-    }
-    throw new CaucusError(
-      "invalid_argument",
-      `--${optionName(field)} needs --id N: without an id, a node is an agent`,
-    );
-  }
-  etcdSettings(flags);
   const addresses = addressesOf(flags);
   const gossip = gossipOptions(flags, addresses);
   const registry = registrySettings(flags);
-  if (flags.noGossip) checkWithoutGossip(flags);
   return {
-    ...(flags.noGossip && { isWithoutGossip: true }),
+    flags,
     addresses,
     version,
     gossip,
@@ -85,22 +42,6 @@ export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSe
     dns: dnsSettings(flags),
     http: httpSettings(flags, addresses),
   };
-}
-
-function checkWithoutGossip(flags: NodeFlags): void {
-  const refuse = (message: string): never => {
-    throw new CaucusError("invalid_argument", message);
-  };
-  if (flags.seed.length === 0)
-    refuse("--no-gossip needs --seed with the HTTP addresses of members");
-  if (flags.gossipAddr !== undefined)
-    refuse(
-      "--gossip-addr has no effect with --no-gossip; --public-addr names the address of this machine",
-    );
-  for (const field of GOSSIP_ONLY_FLAGS) {
-    if (flags[field] !== Object(GOSSIP_SCHEMA[field]).default)
-      refuse(`--${optionName(field)} has no effect with --no-gossip`);
-  }
 }
 
 /**
@@ -120,26 +61,15 @@ export function resolveMemberSettings(
       `--heartbeat-ms must be at most a third of --election-timeout-ms, which is ${flags.electionTimeoutMs}, not ${flags.heartbeatMs}`,
     );
   }
-  if (flags.bootstrap === true && flags.bootstrapExpect !== undefined) {
-    throw new CaucusError(
-      "invalid_argument",
-      "--bootstrap creates a cluster of one node, and --bootstrap-expect one of several; use only one of them",
-    );
-  }
   if (flags.bootstrap === true && join.length > 0) {
     throw new CaucusError(
       "invalid_argument",
       "'single' mode cannot be used together with 'join' configuration: --bootstrap (single = true) creates a cluster of one node, and --join joins other nodes; use only one of them",
     );
   }
-  for (const field of ["agentTokenFile", "consulDefaultTokenFile"] as const) {
-    if (flags[field] !== undefined)
-      throw new CaucusError("invalid_argument", `--${optionName(field)} is for nodes without --id`);
-  }
-  if (flags.noGossip)
-    throw new CaucusError("invalid_argument", "--no-gossip is for nodes without --id");
   const { storage } = flags;
   return {
+    flags,
     addresses,
     gossip: gossipOptions(flags, addresses),
     http: { ...httpSettings(flags, addresses), cutOffMs: cutOffMsOf(flags) },
@@ -149,10 +79,6 @@ export function resolveMemberSettings(
     jwt: jwtSettings(flags),
     audit: auditSettings(flags),
     backup: backupSettings(flags),
-    namedPaths: Object.entries(flags).flatMap(([name, value]) =>
-      /(File|Dir|^conf)$/.test(name) && typeof value === "string" ? resolve(value) : [],
-    ),
-    maxOpenFiles: flags.maxOpenFiles,
     node: {
       label,
       version,
@@ -222,13 +148,13 @@ function gossipOptions(flags: NodeFlags, addresses: Addresses): GossipOptions {
 /**
  * The gossip options except those of a single node, such as its name. Also used by the gossip demo.
  */
-export function gossipRules(flags: GossipFlags): Partial<GossipOptions> {
+export function gossipRules(flags: NodeFlags): Partial<GossipOptions> {
   const { clusterId, intervalMs } = flags;
   return { ...pickDeclared(GOSSIP_OPTIONS, flags), gossipIntervalMs: intervalMs, clusterId };
 }
 
 /** The settings of the HTTP server. Also used by the gossip demo. */
-export function httpSettings(flags: HttpFlags & ConsulFlags, addresses: Addresses): HttpSettings {
+export function httpSettings(flags: NodeFlags, addresses: Addresses): HttpSettings {
   return {
     ...pickDeclared(HTTP_OPTIONS, flags),
     dialects: flags.dialects,
@@ -248,12 +174,6 @@ function ownHosts(addresses: Addresses & { readonly health: string }): string[] 
 }
 
 function rateLimitOf({ rateLimitMax, rateLimitWindowMs }: HttpFlags): HttpSettings["rateLimit"] {
-  if (rateLimitMax !== undefined) {
-    return { max: rateLimitMax, windowMs: rateLimitWindowMs ?? RATE_LIMIT_WINDOW_MS };
-  }
-  if (rateLimitWindowMs === undefined) return undefined;
-  throw new CaucusError(
-    "invalid_argument",
-    `--rate-limit-window-ms has no effect without --rate-limit-max`,
-  );
+  if (rateLimitMax === undefined) return undefined;
+  return { max: rateLimitMax, windowMs: rateLimitWindowMs ?? RATE_LIMIT_WINDOW_MS };
 }

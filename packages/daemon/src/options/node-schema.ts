@@ -1,112 +1,44 @@
 /** The options of `caucus node` in groups, as `--help` and the documentation show them. */
 
-import { LOG_LEVELS, type LogLevel } from "@caucus/base";
+import { CaucusError, LOG_LEVELS } from "@caucus/base";
 import { FULL_MEMORY_MB, MEMORY_MB_MIN } from "@caucus/base/internal";
 import {
   type AnySchema,
+  allDeclared,
+  checkRules,
   declared,
+  type FlagsOf,
   HELD_LEVELS,
   type OptionGroup,
-  type OptionSchema,
+  type OptionSpec,
+  optionName,
+  schemaOfGroups,
+  setOptions,
 } from "@caucus/cli-base/internal";
-import type { LogFormat } from "@caucus/cli-base/internal/logger";
 import {
   AUTOPILOT_OPTIONS,
-  type AutopilotConfig,
   NODE_OPTIONS,
   RAFT_DRIVER_OPTIONS,
   RAFT_OPTIONS,
 } from "@caucus/node/defaults";
-import { AUDIT_SCHEMA, type AuditFlags } from "./audit-schema.ts";
-import { BACKUP_SCHEMA, type BackupFlags } from "./backup-schema.ts";
-import { CONSUL_SCHEMA, type ConsulFlags } from "./consul-schema.ts";
-import { DNS_SCHEMA, type DnsFlags } from "./dns-schema.ts";
-import { ETCD_SCHEMA, type EtcdFlags } from "./etcd-schema.ts";
-import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
-import { HTTP_SCHEMA, type HttpFlags } from "./http-schema.ts";
-import { JWT_SCHEMA, type JwtFlags } from "./jwt-schema.ts";
-import { REGISTRY_SCHEMA, type RegistryFlags } from "./registry-schema.ts";
-import { SECURITY_SCHEMA, type SecurityFlags } from "./security-schema.ts";
+import { AUDIT_SCHEMA } from "./audit-schema.ts";
+import { BACKUP_SCHEMA } from "./backup-schema.ts";
+import { COMPATIBILITY_ABOUT, COMPATIBILITY_SCHEMA } from "./compatibility-schema.ts";
+import { CONSUL_SCHEMA } from "./consul-schema.ts";
+import { DNS_SCHEMA } from "./dns-schema.ts";
+import { ETCD_SCHEMA } from "./etcd-schema.ts";
+import { GOSSIP_SCHEMA } from "./gossip-schema.ts";
+import { HTTP_SCHEMA } from "./http-schema.ts";
+import { JWT_SCHEMA } from "./jwt-schema.ts";
+import { REGISTRY_SCHEMA } from "./registry-schema.ts";
+import { SECURITY_SCHEMA } from "./security-schema.ts";
 
-/** The level and the format of log lines; the same flags for every command that runs nodes. */
-export interface LogFlags {
-  readonly logLevel: LogLevel;
-  readonly logFormat: LogFormat;
-}
-
-export interface TimingFlags {
-  readonly electionTimeoutMs: number;
-  readonly heartbeatMs: number;
-}
-
-/** When to compact the Raft log, and how much a member keeps in memory before it refuses more. */
-export interface RaftLimitFlags {
-  readonly compactionEntries: number;
-  readonly compactionBytes: number;
-  readonly compactionKeepEntries: number;
-  readonly streamLogBytesMax: number;
-  readonly uncommittedBytesMax: number;
-  readonly proposalsMax: number;
-  readonly readersMax: number;
-}
-
-/** The identity and the addresses of the node. */
-export interface IdentityFlags {
-  readonly conf: string | undefined;
-  readonly id: number | undefined;
-  readonly listen: string | undefined;
-  readonly apiAddr: string | undefined;
-  readonly rpcAddr: string | undefined;
-  readonly publicAddr: string | undefined;
-}
-
-/** Where the data is, and which cluster it belongs to. */
-export interface ClusterFlags extends AutopilotConfig {
-  readonly dataDir: string | undefined;
-  readonly storage: "auto" | "rocksdb" | "lmdb" | "memory";
-  readonly holdStateLevel: number | undefined;
-  readonly maxOpenFiles: number | undefined;
-  readonly zone: string | undefined;
-  readonly standby: boolean;
-  /** Undefined: not set. Empty: there is no node to join. */
-  readonly join: readonly string[] | undefined;
-  readonly bootstrap: boolean | undefined;
-  readonly bootstrapExpect: number | undefined;
-  readonly gossipLookMs: number;
-  readonly watchesMax: number;
-  readonly diskReserveBytes: number;
-}
-
-export interface ProcessFlags {
-  readonly memoryMb: number | undefined;
-  readonly logFile: string | undefined;
-  readonly exitWithParent: boolean;
-}
-
-/** All flags of `caucus node`. */
-export type NodeFlags = IdentityFlags &
-  ClusterFlags &
-  GossipFlags &
-  HttpFlags &
-  EtcdFlags &
-  ConsulFlags &
-  RegistryFlags &
-  DnsFlags &
-  SecurityFlags &
-  JwtFlags &
-  AuditFlags &
-  BackupFlags &
-  TimingFlags &
-  RaftLimitFlags &
-  LogFlags &
-  ProcessFlags;
-
-export const LOG_SCHEMA: OptionSchema<LogFlags> = {
+export const LOG_SCHEMA = {
   logLevel: {
     type: "choice",
     choices: LOG_LEVELS,
     default: "info",
-    doc: "The least severe level to log. CAUCUS_LOG also sets it, and so does the default level in RUST_LOG.",
+    doc: "The least severe level to log. CAUCUS_LOG also sets it.",
   },
   logFormat: {
     type: "choice",
@@ -114,10 +46,12 @@ export const LOG_SCHEMA: OptionSchema<LogFlags> = {
     default: "auto",
     doc: "The format of log lines. auto means pretty on a terminal and one JSON object per line elsewhere. NO_COLOR turns colours off.",
   },
-};
+} as const satisfies AnySchema;
+
+export type LogFlags = FlagsOf<typeof LOG_SCHEMA>;
 
 /** Election and heartbeat timing; the same for every member of a cluster. */
-const TIMING_SCHEMA: OptionSchema<TimingFlags> = {
+const TIMING_SCHEMA = {
   electionTimeoutMs: declared(
     RAFT_OPTIONS.electionTimeoutMs,
     "How long a follower waits for a leader before it starts an election. The actual time is random, between this and twice as long.",
@@ -126,9 +60,9 @@ const TIMING_SCHEMA: OptionSchema<TimingFlags> = {
     RAFT_OPTIONS.heartbeatIntervalMs,
     "How often an idle leader sends heartbeats. At most a third of the election timeout.",
   ),
-};
+} as const satisfies AnySchema;
 
-const IDENTITY_SCHEMA: OptionSchema<IdentityFlags> = {
+const IDENTITY_SCHEMA = {
   conf: {
     type: "path",
     settableBy: "flag-or-environment",
@@ -158,6 +92,7 @@ const IDENTITY_SCHEMA: OptionSchema<IdentityFlags> = {
     type: "address",
     aliases: ["raft-addr"],
     defaultText: "the address of --listen, else of --api-addr",
+    appliesTo: "member",
     doc: "The address on which gRPC listens for other nodes.",
   },
   publicAddr: {
@@ -166,14 +101,15 @@ const IDENTITY_SCHEMA: OptionSchema<IdentityFlags> = {
     defaultText: "the addresses on which the node listens",
     doc: "The address at which others reach this node, if it differs from the one on which it listens. Required with 0.0.0.0 and [::]. Use a DNS name if addresses change. You can add a port if HTTP and gRPC share one; gossip keeps its own port if that is different.",
   },
-};
+} as const satisfies AnySchema;
 
-const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
+const CLUSTER_SCHEMA = {
   dataDir: {
     type: "path",
     aliases: ["data-path"],
     placeholder: "DIR",
     defaultText: "./caucus-data/node-ID",
+    appliesTo: "member",
     doc: "The directory for this node's data; created if missing. Not used with --storage memory.",
   },
   storage: {
@@ -186,23 +122,13 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
     type: "integer",
     ...HELD_LEVELS,
     defaultText: "the level rises once all members know a higher one",
+    appliesTo: "member",
     doc: "Keeps the state level of the cluster from rising above this, so that all members can return to their previous version: 11 for 0.5.0. Give it to every member, from its first start with the new version.",
-  },
-  diskReserveBytes: declared(
-    NODE_OPTIONS.diskReserveBytes,
-    "Room that the node sets aside, so that deletes and compaction still work when its disk is full. 0 means an eighth of the file system, from 16 to 256 MiB.",
-  ),
-  maxOpenFiles: {
-    type: "integer",
-    min: 1,
-    max: 1_000_000,
-    unit: "files",
-    defaultText: "no limit",
-    doc: "Refuses to open a database with more table files than this. RocksDB keeps all of them open; each holds 8 MiB or more, or 4 with little memory.",
   },
   join: {
     type: "address-list",
     defaultText: "none",
+    appliesTo: "member",
     doc: "gRPC addresses of the other nodes of a new cluster, or of any member of an existing one. The node joins an existing cluster if there is one. Otherwise the node with the lowest address creates a cluster once all nodes have agreed.",
   },
   bootstrap: {
@@ -210,6 +136,7 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
     aliases: ["single"],
     defaultText:
       "true without --seed when --rpc-addr and --gossip-addr are given without --join, or a file has join = []; else false",
+    appliesTo: "member",
     doc: "Creates a cluster of this node alone, unless its data directory belongs to a cluster or gossip shows one. If --seed names other nodes, most of them must first confirm that they belong to no cluster. Without --seed the node can't tell a first start from a lost disk; --bootstrap-expect is safer.",
   },
   bootstrapExpect: {
@@ -218,41 +145,28 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
     max: 64,
     unit: "nodes",
     defaultText: "none",
+    appliesTo: "member",
+    excludes: ["bootstrap"],
+    hint: "the first creates a cluster of several nodes, and the second one of a single node",
     doc: "Creates a cluster once this many nodes see each other by gossip. The node with the lowest id asks the others. Must be more than half of the nodes that start together. Safe to use again after a node has lost its disk.",
   },
-  gossipLookMs: declared(
-    NODE_OPTIONS.gossipLookMs,
-    "How long --bootstrap and --bootstrap-expect look for an existing cluster in gossip before they create one.",
-  ),
-  watchesMax: declared(
-    NODE_OPTIONS.watchesMax,
-    "The most watches of keys that can be open at once. Further clients must wait or use another node.",
-  ),
-  replaceAfterMs: declared(
-    AUTOPILOT_OPTIONS.replaceAfterMs,
-    "How long the leader must not have heard from a member before a node with an empty disk can take over its label.",
-  ),
   zone: {
     type: "text",
     placeholder: "NAME",
     defaultText: "none",
+    appliesTo: "member",
     doc: "Names what can fail together with this member, such as eu-west-1a or a rack. Autopilot spreads the voters over the zones.",
   },
   standby: {
     type: "flag",
+    appliesTo: "member",
     doc: "The member receives all data, but never votes. A cluster that has lost its voters can be recovered from it.",
   },
-  deadVoterAfterMs: declared(
-    AUTOPILOT_OPTIONS.deadVoterAfterMs,
-    "With automatic membership: how long a voter must be silent, in gossip and in Raft, before a spare learner replaces it.",
-  ),
-  settleMs: declared(
-    AUTOPILOT_OPTIONS.settleMs,
-    "With automatic membership: the minimum time between two changes of the voters.",
-  ),
-};
+  ...allDeclared(NODE_OPTIONS),
+  ...allDeclared(AUTOPILOT_OPTIONS),
+} as const satisfies AnySchema;
 
-const RAFT_LIMIT_SCHEMA: OptionSchema<RaftLimitFlags> = {
+const RAFT_LIMIT_SCHEMA = {
   compactionEntries: declared(
     RAFT_DRIVER_OPTIONS.compactionEntries,
     "Compacts the log when it holds more applied entries than this.",
@@ -281,9 +195,9 @@ const RAFT_LIMIT_SCHEMA: OptionSchema<RaftLimitFlags> = {
     RAFT_DRIVER_OPTIONS.readersMax,
     "The most linearizable reads that can wait on this node at once; more are refused as overloaded.",
   ),
-};
+} as const satisfies AnySchema;
 
-const PROCESS_SCHEMA: OptionSchema<ProcessFlags> = {
+const PROCESS_SCHEMA = {
   memoryMb: {
     type: "integer",
     min: 1,
@@ -303,46 +217,59 @@ const PROCESS_SCHEMA: OptionSchema<ProcessFlags> = {
     settableBy: "flag",
     doc: "Stops the node when its standard input closes, so that it can't outlive the program that started it.",
   },
-};
+} as const satisfies AnySchema;
+
+/** The options of `caucus node` under their headings. */
+const GROUPS = [
+  { title: "The node", schema: IDENTITY_SCHEMA },
+  { title: "Data and cluster", schema: CLUSTER_SCHEMA },
+  { title: "Gossip", schema: GOSSIP_SCHEMA },
+  { title: "HTTP", schema: HTTP_SCHEMA },
+  { title: "The etcd API", schema: ETCD_SCHEMA },
+  { title: "Consul's API", schema: CONSUL_SCHEMA },
+  { title: "The service registry", schema: REGISTRY_SCHEMA },
+  { title: "DNS", schema: DNS_SCHEMA },
+  { title: "Security", schema: SECURITY_SCHEMA },
+  { title: "JSON Web Tokens", schema: JWT_SCHEMA },
+  { title: "Audit log", schema: AUDIT_SCHEMA },
+  { title: "Scheduled backups", schema: BACKUP_SCHEMA },
+  { title: "Consensus", schema: { ...TIMING_SCHEMA, ...RAFT_LIMIT_SCHEMA } },
+  { title: "Log and process", schema: { ...LOG_SCHEMA, ...PROCESS_SCHEMA } },
+  {
+    title: "For the five original systems",
+    about: COMPATIBILITY_ABOUT,
+    schema: COMPATIBILITY_SCHEMA,
+  },
+] as const;
+
+export const NODE_GROUPS: readonly OptionGroup[] = GROUPS;
 
 /** All options of `caucus node`. */
-export const NODE_SCHEMA: OptionSchema<NodeFlags> = {
-  ...IDENTITY_SCHEMA,
-  ...CLUSTER_SCHEMA,
-  ...GOSSIP_SCHEMA,
-  ...HTTP_SCHEMA,
-  ...ETCD_SCHEMA,
-  ...CONSUL_SCHEMA,
-  ...REGISTRY_SCHEMA,
-  ...DNS_SCHEMA,
-  ...SECURITY_SCHEMA,
-  ...JWT_SCHEMA,
-  ...AUDIT_SCHEMA,
-  ...BACKUP_SCHEMA,
-  ...TIMING_SCHEMA,
-  ...RAFT_LIMIT_SCHEMA,
-  ...LOG_SCHEMA,
-  ...PROCESS_SCHEMA,
-};
+export const NODE_SCHEMA = schemaOfGroups(GROUPS);
 
-/** The same options, grouped under headings. */
-export const NODE_GROUPS: readonly OptionGroup[] = [
-  group("The node", IDENTITY_SCHEMA),
-  group("Data and cluster", CLUSTER_SCHEMA),
-  group("Gossip and services", GOSSIP_SCHEMA),
-  group("HTTP", HTTP_SCHEMA),
-  group("The etcd API", ETCD_SCHEMA),
-  group("Consul's API", CONSUL_SCHEMA),
-  group("The service registry", REGISTRY_SCHEMA),
-  group("DNS", DNS_SCHEMA),
-  group("Security", SECURITY_SCHEMA),
-  group("JSON Web Tokens", JWT_SCHEMA),
-  group("Audit log", AUDIT_SCHEMA),
-  group("Scheduled backups", BACKUP_SCHEMA),
-  group("Consensus", { ...TIMING_SCHEMA, ...RAFT_LIMIT_SCHEMA }),
-  group<LogFlags & ProcessFlags>("Log and process", { ...LOG_SCHEMA, ...PROCESS_SCHEMA }),
-];
+export type NodeFlags = FlagsOf<typeof NODE_SCHEMA>;
 
-function group<Values>(title: string, schema: OptionSchema<Values>): OptionGroup {
-  return { title, schema: schema as AnySchema };
+/** @throws CaucusError `invalid_argument` if an option breaks a rule of its declaration */
+export function checkNodeOptions(flags: NodeFlags): void {
+  const kind = flags.id === undefined ? "agent" : "member";
+  const applies = ({ appliesTo = kind }: OptionSpec): boolean => flags.demo || appliesTo === kind;
+  for (const [field, spec] of setOptions(NODE_SCHEMA, flags)) {
+    if (applies(spec)) continue;
+    const problem =
+      kind === "agent"
+        ? "needs --id N: without an id, a node is an agent"
+        : "is for nodes without --id";
+    throw new CaucusError("invalid_argument", `--${optionName(field)} ${problem}`);
+  }
+  // Members and agents may share variables, so an agent is not asked for an option that it would refuse.
+  const own = Object.entries<OptionSpec>(NODE_SCHEMA).filter(([, spec]) => applies(spec));
+  checkRules(Object.fromEntries(own), flags);
+}
+
+/** The fields and values of all paths, or of all single addresses, that a node was given. */
+export function givenOfType(flags: NodeFlags, type: "path" | "address"): [string, string][] {
+  const schema: AnySchema = NODE_SCHEMA;
+  return Object.entries(flags).flatMap(([field, value]) =>
+    schema[field]?.type === type && typeof value === "string" ? [[field, value]] : [],
+  );
 }

@@ -1,22 +1,11 @@
-import { declared, type OptionSchema } from "@caucus/cli-base/internal";
+import { type AnySchema, declared, type FlagsOf } from "@caucus/cli-base/internal";
 import type { RegistryOptions } from "@caucus/registry";
 import type { ConsulFlags } from "./consul-schema.ts";
 import { declaredServices, SERVICES_OPTION } from "./declared-services.ts";
 
-/** The flags of `caucus node` for the service registry. */
-export interface RegistryFlags {
-  readonly services: readonly string[];
-  readonly nodeMeta: readonly string[];
-  readonly agentTokenFile: string | undefined;
-  readonly leaveOnStop: boolean;
-  readonly restartGraceMs: number;
-  readonly checkLinkLocal: boolean;
-  readonly checkNetworks: readonly string[];
-}
-
 const RESTART_GRACE_MS = 30_000;
 
-export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
+export const REGISTRY_SCHEMA = {
   services: SERVICES_OPTION,
   nodeMeta: {
     type: "pair-list",
@@ -26,6 +15,7 @@ export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
     type: "path",
     placeholder: "FILE",
     defaultText: "none",
+    appliesTo: "agent",
     doc: "The agent's own token, with the right registry:node. With a secret, an agent takes part in the registry only if it has one. The file is read again every few seconds.",
   },
   leaveOnStop: {
@@ -45,7 +35,9 @@ export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
     placeholder: "NETWORK",
     doc: "The only IP addresses and networks to which this node's checks may connect, such as 10.0.0.0/8,127.0.0.1. Without it, all are allowed.",
   },
-};
+} as const satisfies AnySchema;
+
+export type RegistryFlags = FlagsOf<typeof REGISTRY_SCHEMA>;
 
 export interface RegistrySettings extends RegistryOptions {
   readonly tokenFile: string | undefined;

@@ -1,29 +1,14 @@
-import { type OptionSchema, SECRET_SCHEMA, type SecretFlags } from "@caucus/cli-base/internal";
-import type { SecurityMode } from "@caucus/security";
+import { type AnySchema, type FlagsOf, SECRET_SCHEMA } from "@caucus/cli-base/internal";
 
-/** The flags of `caucus node` for its secret and its certificates. */
-export interface SecurityFlags extends SecretFlags {
-  readonly invitationFile: string | undefined;
-  readonly securityMode: SecurityMode;
-  readonly insecure: boolean;
-  readonly tlsCertFile: string | undefined;
-  readonly tlsKeyFile: string | undefined;
-  readonly clientCaFile: string | undefined;
-  readonly clientCertAuth: boolean;
-  readonly clientCrlFile: string | undefined;
-  readonly clientAllowedNames: readonly string[];
-  readonly peerCertFile: string | undefined;
-  readonly peerKeyFile: string | undefined;
-  readonly peerCaFile: string | undefined;
-  readonly peerAllowedNames: readonly string[];
-}
-
-export const SECURITY_SCHEMA: OptionSchema<SecurityFlags> = {
+export const SECURITY_SCHEMA = {
   ...SECRET_SCHEMA,
   invitationFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "none",
+    appliesTo: "member",
+    requires: ["secretFile"],
+    hint: "that is where the node keeps the secret",
     doc: "A file with the line that caucus invite prints. If --secret-file does not exist yet, the node fetches the secret and writes it there. Without --join, it joins the members that the invitation names.",
   },
   securityMode: {
@@ -40,12 +25,14 @@ export const SECURITY_SCHEMA: OptionSchema<SecurityFlags> = {
     type: "path",
     placeholder: "FILE",
     defaultText: "a certificate from the secret, for the node's addresses and --http-hosts",
+    requires: ["tlsKeyFile"],
     doc: "The certificate or chain that clients see, as PEM. Like all these files, it is read again when it changes.",
   },
   tlsKeyFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "none",
+    requires: ["tlsCertFile"],
     doc: "The private key for --tls-cert-file.",
   },
   clientCaFile: {
@@ -56,38 +43,47 @@ export const SECURITY_SCHEMA: OptionSchema<SecurityFlags> = {
   },
   clientCertAuth: {
     type: "flag",
-    doc: "Refuses clients without a certificate on the HTTP and etcd ports, whatever other credential they have. Needs --client-ca-file.",
+    requires: ["clientCaFile"],
+    doc: "Refuses clients without a certificate on the HTTP and etcd ports, whatever other credential they have.",
   },
   clientCrlFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "none",
+    requires: ["clientCaFile"],
     doc: "Revocation lists for --client-ca-file, as PEM or DER. A list still counts after the date of its next update.",
   },
   clientAllowedNames: {
     type: "host-list",
+    requires: ["clientCaFile"],
     doc: "A certificate from --client-ca-file counts only if it is valid for one of these DNS names or IPv4 addresses.",
   },
   peerCertFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "a certificate from the secret",
+    requires: ["peerKeyFile", "peerCaFile", "peerAllowedNames"],
     doc: "The certificate or chain with which this member proves itself to the others, both as server and as client. Either all members have one, or none.",
   },
   peerKeyFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "none",
+    requires: ["peerCertFile"],
     doc: "The private key for --peer-cert-file.",
   },
   peerCaFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "none",
+    requires: ["peerCertFile"],
     doc: "The CAs that issue the certificates of --peer-cert-file.",
   },
   peerAllowedNames: {
     type: "host-list",
-    doc: "With --peer-cert-file: a member's certificate must have one of these DNS names.",
+    requires: ["peerCertFile"],
+    doc: "A member's certificate must have one of these DNS names.",
   },
-};
+} as const satisfies AnySchema;
+
+export type SecurityFlags = FlagsOf<typeof SECURITY_SCHEMA>;

@@ -8,6 +8,7 @@ import type { JwtOptions } from "@caucus/security";
 import type { AuditSettings } from "./audit-schema.ts";
 import type { BackupSettings } from "./backup-schema.ts";
 import type { DnsSettings } from "./dns-schema.ts";
+import type { NodeFlags } from "./node-schema.ts";
 import type { RegistrySettings } from "./registry-schema.ts";
 import type { Addresses } from "./resolve-addresses.ts";
 
@@ -27,11 +28,12 @@ export type HttpSettings = HttpLimits &
 
 /** Everything that a node without Raft needs to start, resolved from its flags. */
 export interface AgentSettings {
+  /** The options as they were given. One that needs no resolving is read from here. */
+  readonly flags: NodeFlags;
   readonly addresses: Addresses;
   readonly version: string;
+  /** With `--no-gossip`, an agent takes only its name and its seeds from this. */
   readonly gossip: GossipOptions;
-  /** @internal If set, an agent takes only its name and its seeds from `gossip`. */
-  readonly isWithoutGossip?: boolean;
   readonly http: HttpSettings;
   /** Undefined unless the node answers DNS. */
   readonly dns?: DnsSettings | undefined;
@@ -43,15 +45,11 @@ export interface AgentSettings {
 export interface MemberSettings extends Omit<AgentSettings, "version"> {
   /** The options of the node itself, except those that are added when it starts. */
   readonly node: Omit<NodeOptions, "gossip" | "logger" | "tableFiles">;
-  /** The files and directories that options name. A new data directory may contain them. */
-  readonly namedPaths: readonly string[];
   /** Undefined unless the member serves the etcd API. */
   readonly etcd?: EtcdOptions | undefined;
   readonly jwt: JwtOptions | undefined;
   readonly audit: AuditSettings | undefined;
   readonly backup: BackupSettings | undefined;
-  /** The maximum number of table files that the database may have. Undefined: no limit. */
-  readonly maxOpenFiles: number | undefined;
 }
 
 /** How far a starting member has got. */

@@ -43,7 +43,6 @@ export async function importFromEtcd(
   });
   const { directory, target, tls, url } = access;
   const user = await userOf(flags);
-  if (flags.follow && target === undefined) throw usage("--follow can't be given with --dry-run");
   const level = flags.holdStateLevel;
   const place = { source: url, directory };
   const imported = await moving(access, ADVICE, context, async (options, bar) => {

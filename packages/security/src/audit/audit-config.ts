@@ -5,25 +5,37 @@ export const AUDIT_LEVELS = ["admin", "writes", "reads"] as const;
 
 export type AuditLevel = (typeof AUDIT_LEVELS)[number];
 
+/** {@link AUDIT_OPTIONS} describes each. */
 export interface AuditLimits {
-  /** A new file is begun at this size. */
   readonly auditFileBytesMax: number;
-  /** A new file is begun at this age. */
   readonly auditFileAgeMsMax: number;
-  /** How many full files are kept. */
   readonly auditFilesMax: number;
-  /** How much may wait for the disk. */
   readonly auditQueueBytesMax: number;
-  /** How often the head of the chain is stored in the cluster. */
   readonly auditHeadMs: number;
 }
 
 const MIB = 1_024 * 1_024;
 
 export const AUDIT_OPTIONS: NumberOptions<AuditLimits> = {
-  auditFileBytesMax: { default: 64 * MIB, unit: "bytes" },
-  auditFileAgeMsMax: { default: 7 * 86_400_000, unit: "ms" },
-  auditFilesMax: { default: 30, max: 100_000 },
-  auditQueueBytesMax: { default: 8 * MIB, min: 4_096, max: 256 * MIB, unit: "bytes" },
-  auditHeadMs: { default: 60_000, min: 10, max: 3_600_000, unit: "ms" },
+  auditFileBytesMax: { default: 64 * MIB, unit: "bytes", doc: "Begins a new file at this size." },
+  auditFileAgeMsMax: { default: 7 * 86_400_000, unit: "ms", doc: "Begins a new file at this age." },
+  auditFilesMax: {
+    default: 30,
+    max: 100_000,
+    doc: "How many full files are kept; older ones are deleted.",
+  },
+  auditQueueBytesMax: {
+    default: 8 * MIB,
+    min: 4_096,
+    max: 256 * MIB,
+    unit: "bytes",
+    doc: "How much may wait for the disk. Further events are only counted.",
+  },
+  auditHeadMs: {
+    default: 60_000,
+    min: 10,
+    max: 3_600_000,
+    unit: "ms",
+    doc: "How often the hash of the last line is stored in the cluster.",
+  },
 };

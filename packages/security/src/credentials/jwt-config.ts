@@ -21,19 +21,28 @@ export const JWT_ALGORITHMS: readonly JwtAlgorithm[] = [...JWT_PUBLIC_ALGORITHMS
 
 export const JWT_ROLES_CLAIM = "roles";
 
+/** {@link JWT_OPTIONS} describes each. */
 export interface JwtLimits {
-  /** How often the file of keys is read. */
   readonly jwtReloadMs: number;
-  /** How far ahead `exp` may be. A single JWT can't be revoked, so it should not last long. */
   readonly jwtLifetimeMsMax: number;
-  /** How many verified JWTs are remembered. */
   readonly jwtCachedMax: number;
 }
 
 export const JWT_OPTIONS: NumberOptions<JwtLimits> = {
-  jwtReloadMs: { default: 5_000, min: 10, max: 3_600_000, unit: "ms" },
-  jwtLifetimeMsMax: { default: 86_400_000, max: 366 * 86_400_000, unit: "ms" },
-  jwtCachedMax: { default: 10_000, max: 1_000_000 },
+  jwtReloadMs: {
+    default: 5_000,
+    min: 10,
+    max: 3_600_000,
+    unit: "ms",
+    doc: "How often the keys are read. The JWTs of a removed key end within this time.",
+  },
+  jwtLifetimeMsMax: {
+    default: 86_400_000,
+    max: 366 * 86_400_000,
+    unit: "ms",
+    doc: "Refuses a JWT that expires further ahead than this, because a single JWT can't be revoked.",
+  },
+  jwtCachedMax: { default: 10_000, max: 1_000_000, doc: "How many verified JWTs are remembered." },
 };
 
 /** Why a JWT is refused. Only `jwt_expired` and `jwt_busy` are meant for its sender. */

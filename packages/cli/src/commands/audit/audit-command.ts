@@ -1,53 +1,54 @@
 /** `caucus audit verify`. */
+
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { CaucusError, printable } from "@caucus/base";
 import { otherThanText, SIGNATURE_BYTES } from "@caucus/base/internal";
 import {
+  type AnySchema,
   type CliCommand,
   defineCommand,
   defineCommandGroup,
   ExitError,
+  type FlagsOf,
   print,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { StoredAuditHead } from "@caucus/client";
 import { lastAuditLine, verifyAudit } from "@caucus/security";
 
-interface VerifyFlags extends ClientFlags {
-  readonly id: number | undefined;
-  readonly from: number | undefined;
-  readonly offline: boolean;
-}
+const VERIFY_SCHEMA = {
+  id: {
+    type: "integer",
+    settableBy: "flag",
+    defaultText: "the member that the last line names",
+    doc: "The node whose log this must be.",
+  },
+  from: {
+    type: "integer",
+    settableBy: "flag",
+    placeholder: "SEQ",
+    defaultText: "the first line that the node has not deleted itself",
+    doc: "Says that you have deleted the lines before this one on purpose.",
+  },
+  offline: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Asks no cluster. Then a cut end, or a chain that was made anew, is not found.",
+  },
+  ...CLIENT_SCHEMA,
+} as const satisfies AnySchema;
 
-const VERIFY = defineCommand<VerifyFlags>({
+type VerifyFlags = FlagsOf<typeof VERIFY_SCHEMA>;
+
+const VERIFY = defineCommand({
   name: "audit verify",
   summary: "finds lines of an audit log that were removed, altered or added",
   about: [
     "Follows the chain of hashes through FILE and its rotated forms, and compares it with the hash that the member has stored in the cluster. Needs the right cluster:view. Exits with 1 if anything is wrong.",
   ],
   positionals: [{ name: "FILE", doc: "The --audit-file of a member, or a copy of it." }],
-  schema: {
-    id: {
-      type: "integer",
-      settableBy: "flag",
-      defaultText: "the member that the last line names",
-      doc: "The node whose log this must be.",
-    },
-    from: {
-      type: "integer",
-      settableBy: "flag",
-      placeholder: "SEQ",
-      defaultText: "the first line that the node has not deleted itself",
-      doc: "Says that you have deleted the lines before this one on purpose.",
-    },
-    offline: {
-      type: "flag",
-      settableBy: "flag",
-      doc: "Asks no cluster. Then a cut end, or a chain that was made anew, is not found.",
-    },
-    ...CLIENT_SCHEMA,
-  },
+  schema: VERIFY_SCHEMA,
   async run(flags, context, [file = ""]) {
     if (flags.offline && flags.id !== undefined) {
       throw new ExitError(

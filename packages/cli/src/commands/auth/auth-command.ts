@@ -9,13 +9,7 @@ import {
   print,
   tableText,
 } from "@caucus/cli-base/internal";
-import {
-  accessOptions,
-  askNodes,
-  CLIENT_SCHEMA,
-  type ClientFlags,
-  clientOf,
-} from "@caucus/cli-base/internal/client";
+import { accessOptions, askNodes, CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { AccessQuestion } from "@caucus/client";
 import { dateText, namesText } from "./auth-text.ts";
 import { QUOTA_COMMAND } from "./quota-commands.ts";
@@ -23,7 +17,7 @@ import { ROLE_COMMAND } from "./role-commands.ts";
 import { TOKEN_COMMAND } from "./token-commands.ts";
 import { USER_COMMAND } from "./user-commands.ts";
 
-const WHOAMI = defineCommand<ClientFlags>({
+const WHOAMI = defineCommand({
   name: "auth whoami",
   summary: "shows whom the cluster takes you for",
   about: ["Shows the user of your credential, its roles, and when the credential expires."],
@@ -42,7 +36,7 @@ const WHOAMI = defineCommand<ClientFlags>({
   },
 });
 
-const CAN = defineCommand<ClientFlags & { readonly prefix: boolean }>({
+const CAN = defineCommand({
   name: "auth can",
   summary: "says whether you may do something, without doing it",
   about: [
@@ -72,11 +66,7 @@ const CAN = defineCommand<ClientFlags & { readonly prefix: boolean }>({
   },
 });
 
-interface SettingsFlags extends ClientFlags {
-  readonly etcdUsers: "on" | "off" | "unchanged";
-}
-
-const SETTINGS_COMMAND: CliCommand = defineCommand<SettingsFlags>({
+const SETTINGS_COMMAND: CliCommand = defineCommand({
   name: "auth settings",
   summary: "shows or changes how the whole cluster treats users",
   about: [

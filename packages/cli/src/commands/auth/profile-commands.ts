@@ -1,4 +1,5 @@
 /** `caucus profile set|list|delete`. */
+
 import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
@@ -14,7 +15,6 @@ import {
 } from "@caucus/cli-base/internal";
 import {
   CLIENT_SCHEMA,
-  type ClientFlags,
   clientOf,
   missingProfile,
   PROFILE_FIELDS,
@@ -25,7 +25,7 @@ import {
 
 const NAME = { name: "NAME", doc: "The name of the profile." } as const;
 
-const SET = defineCommand<ClientFlags>({
+const SET = defineCommand({
   name: "profile set",
   summary: "tries an address, a CA and a credential, and saves them under a name",
   about: [
@@ -66,7 +66,7 @@ function save(path: string, text: string): void {
   }
 }
 
-const LIST = defineCommand<Pick<ClientFlags, "json">>({
+const LIST = defineCommand({
   name: "profile list",
   summary: "lists the profiles",
   about: ["Shows the addresses of each profile, and the file with its credential."],
@@ -86,7 +86,7 @@ const LIST = defineCommand<Pick<ClientFlags, "json">>({
   },
 });
 
-const DELETE = defineCommand<object>({
+const DELETE = defineCommand({
   name: "profile delete",
   summary: "deletes a profile",
   about: ["The files that it names are kept, and its token stays valid."],

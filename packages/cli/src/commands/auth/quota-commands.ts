@@ -10,7 +10,7 @@ import {
   tableText,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
-import type { QuotaLimits, QuotaView } from "@caucus/client";
+import type { QuotaView } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { limitOption } from "./auth-text.ts";
 
@@ -33,7 +33,7 @@ function printQuotas(
   return "ok";
 }
 
-const SET = defineChange<ClientFlags & Record<keyof QuotaLimits, number | undefined>>({
+const SET = defineChange({
   name: "auth quota set",
   summary: "limits what the keys with a prefix may take",
   about: ["Writes beyond the quota are refused. Whatever does not raise a sum is always allowed."],
@@ -56,7 +56,7 @@ const SET = defineChange<ClientFlags & Record<keyof QuotaLimits, number | undefi
   },
 });
 
-const LIST = defineCommand<ClientFlags>({
+const LIST = defineCommand({
   name: "auth quota list",
   summary: "lists the quotas",
   about: ["Shows how much of each quota is taken."],
@@ -65,7 +65,7 @@ const LIST = defineCommand<ClientFlags>({
     printQuotas(context, flags, await clientOf(flags).auth.listQuotas()),
 });
 
-const DELETE = defineChange<ClientFlags>({
+const DELETE = defineChange({
   name: "auth quota delete",
   summary: "removes a quota",
   about: ["Its keys are kept. Prints the remaining quotas."],

@@ -9,14 +9,14 @@ import {
   print,
   tableText,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
-import type { GrantView, RoleContent, RoleView } from "@caucus/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+import type { GrantView, RoleContent } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { limitOption, namesIn } from "./auth-text.ts";
 
 const NAME = { name: "NAME", doc: "The name of the role." } as const;
 
-const SET = defineChange<ClientFlags & Record<keyof RoleView["limits"], number | undefined>>({
+const SET = defineChange({
   name: "auth role set",
   summary: "creates or replaces a role",
   about: [
@@ -66,7 +66,7 @@ function grantText({ allow, from, key, prefix, to = "" }: GrantView): string {
   return `${allow.join()}=${key ?? (prefix === undefined ? `[${from},${to})` : `${prefix}*`)}`;
 }
 
-const LIST = defineCommand<ClientFlags>({
+const LIST = defineCommand({
   name: "auth role list",
   summary: "lists the roles, and what they allow",
   about: ["Built-in roles can't be changed."],
@@ -88,7 +88,7 @@ const LIST = defineCommand<ClientFlags>({
   },
 });
 
-const DELETE = defineChange<ClientFlags>({
+const DELETE = defineChange({
   name: "auth role delete",
   summary: "deletes a role",
   about: ["Tokens and users keep its name, which means nothing until the role is set again."],

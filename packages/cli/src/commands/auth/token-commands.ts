@@ -8,17 +8,12 @@ import {
   print,
   tableText,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
 import { UNITS_MS } from "../locks/lease-arguments.ts";
 import { dateText, namesIn, namesText } from "./auth-text.ts";
 
-interface CreateFlags extends ClientFlags {
-  readonly roles: string;
-  readonly ttl: string | undefined;
-}
-
-const CREATE = defineChange<CreateFlags>({
+const CREATE = defineChange({
   name: "auth token create",
   summary: "creates a token, and prints it",
   about: [
@@ -70,7 +65,7 @@ function ttlOf(text: string | undefined): number | "never" | undefined {
   );
 }
 
-const LIST = defineCommand<ClientFlags>({
+const LIST = defineCommand({
   name: "auth token list",
   summary: "lists the tokens, and when each was last used",
   about: ["The last use is right to within an hour. Expired tokens are listed for a week."],
@@ -89,7 +84,7 @@ const LIST = defineCommand<ClientFlags>({
   },
 });
 
-const REVOKE = defineChange<ClientFlags>({
+const REVOKE = defineChange({
   name: "auth token revoke",
   summary: "revokes a token",
   about: [

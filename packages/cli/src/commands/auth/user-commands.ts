@@ -12,7 +12,7 @@ import {
   readTextFile,
   tableText,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { givenValue } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";
 import { namesIn, namesText } from "./auth-text.ts";
@@ -20,12 +20,7 @@ import { passwordsIn } from "./password-lines.ts";
 
 const USER = { name: "USER", doc: "user:NAME, token:NAME, jwt:SUBJECT or cert:NAME." } as const;
 
-interface SetFlags extends ClientFlags {
-  readonly roles: string | undefined;
-  readonly disabled: boolean;
-}
-
-const SET = defineChange<SetFlags>({
+const SET = defineChange({
   name: "auth user set",
   summary: "gives a user further roles, or locks it out",
   about: [
@@ -49,7 +44,7 @@ const SET = defineChange<SetFlags>({
   },
 });
 
-const LIST = defineCommand<ClientFlags>({
+const LIST = defineCommand({
   name: "auth user list",
   summary: "lists the users that were given roles or locked out",
   about: ["Users that have only the roles of their token or JWT are not listed."],
@@ -73,7 +68,7 @@ const LIST = defineCommand<ClientFlags>({
   },
 });
 
-const DELETE = defineChange<ClientFlags>({
+const DELETE = defineChange({
   name: "auth user delete",
   summary: "forgets what was set for a user",
   about: [
@@ -90,7 +85,7 @@ const DELETE = defineChange<ClientFlags>({
 
 // `caucus auth user passwords`. No message quotes a line: it may be all password.
 
-const PASSWORDS_COMMAND: CliCommand = defineChange<ClientFlags>({
+const PASSWORDS_COMMAND: CliCommand = defineChange({
   name: "auth user passwords",
   summary: "sets or removes the passwords of users, from a file",
   about: [

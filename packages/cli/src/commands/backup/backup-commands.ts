@@ -1,4 +1,5 @@
 /** `caucus backup`, and its `verify`, `show` and `status`. */
+
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { CaucusError } from "@caucus/base";
 import {
@@ -60,7 +61,7 @@ async function* onceApplied(
   }
 }
 
-export const BACKUP_COMMAND: CliCommand = defineCommand<ClientFlags & { readonly local: boolean }>({
+export const BACKUP_COMMAND: CliCommand = defineCommand({
   name: "backup",
   otherWords: ["snapshot"],
   summary: "saves a backup of a running cluster",
@@ -160,10 +161,7 @@ function unwritable(what: string, thrown: unknown): never {
   );
 }
 
-export const VERIFY_COMMAND: CliCommand = defineCommand<{
-  readonly deep: boolean;
-  readonly json: boolean;
-}>({
+export const VERIFY_COMMAND: CliCommand = defineCommand({
   name: "backup verify",
   summary: "checks that a backup is whole and undamaged",
   about: [
@@ -203,7 +201,7 @@ async function rehearse(
   return restored.backup;
 }
 
-export const SHOW_COMMAND: CliCommand = defineCommand<{ readonly json: boolean }>({
+export const SHOW_COMMAND: CliCommand = defineCommand({
   name: "backup show",
   summary: "prints where and when a backup was made",
   about: ["Reads only the manifest. Whether the rest is there, caucus backup verify says."],
@@ -216,7 +214,7 @@ export const SHOW_COMMAND: CliCommand = defineCommand<{ readonly json: boolean }
   },
 });
 
-export const BACKUP_STATUS_COMMAND: CliCommand = defineCommand<ClientFlags>({
+export const BACKUP_STATUS_COMMAND: CliCommand = defineCommand({
   name: "backup status",
   summary: "says when the last backups were made, and where the newest is",
   about: ["Needs the right cluster:view. Exits with 1 while scheduled backups are failing."],

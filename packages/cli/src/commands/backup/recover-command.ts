@@ -1,4 +1,5 @@
 /** `caucus recover --unsafe`: says what may be lost, and goes on only if that is typed. */
+
 import { connect } from "node:net";
 import { resolve } from "node:path";
 import { parseAddress, printable } from "@caucus/base";
@@ -17,13 +18,7 @@ import { REVOKE_TOKENS } from "./restore-command.ts";
 const CONSENT = "acknowledged writes may be lost";
 const PROBE_MS = 1_000;
 
-interface RecoverFlags {
-  readonly dataDir: string;
-  readonly unsafe: boolean;
-  readonly revokeTokens: boolean;
-}
-
-export const RECOVER_COMMAND: CliCommand = defineCommand<RecoverFlags>({
+export const RECOVER_COMMAND: CliCommand = defineCommand({
   name: "recover",
   summary: "makes a new cluster of one stopped node, when the majority is gone for good",
   about: [

@@ -4,7 +4,6 @@ import {
   defineCommand,
   directoryFailed,
   FIRST_NODE_SCHEMA,
-  type FirstNodeFlags,
   newClusterText,
   print,
 } from "@caucus/cli-base/internal";
@@ -14,19 +13,13 @@ import { restoreBackup } from "@caucus/node";
 import { BACKUP_FILE } from "./backup-commands.ts";
 import { summaryText } from "./backup-text.ts";
 
-interface RestoreFlags extends FirstNodeFlags {
-  readonly dataDir: string;
-  readonly revokeTokens: boolean;
-  readonly json: boolean;
-}
-
 export const REVOKE_TOKENS = {
   type: "flag",
   settableBy: "flag",
   doc: "Revokes all tokens. Otherwise, a token whose revocation is lost becomes valid again.",
 } as const;
 
-export const RESTORE_COMMAND: CliCommand = defineCommand<RestoreFlags>({
+export const RESTORE_COMMAND: CliCommand = defineCommand({
   name: "restore",
   summary: "makes the first node of a new cluster from a backup",
   about: [

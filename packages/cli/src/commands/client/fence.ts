@@ -1,22 +1,19 @@
 /** The lock under which a command changes something: `caucus lock` sets it for its program. */
+
 import { CaucusError } from "@caucus/base";
 import {
+  type AnySchema,
   type CliCommand,
   type CommandOptions,
   defineCommand,
   ExitError,
   exitNameOf,
-  type OptionSchema,
+  type FlagsOf,
 } from "@caucus/cli-base/internal";
 import { type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { WriteOptions } from "@caucus/client";
 
-export interface FenceFlags {
-  readonly lock: string | undefined;
-  readonly lockToken: number | undefined;
-}
-
-export const FENCE_SCHEMA: OptionSchema<FenceFlags> = {
+export const FENCE_SCHEMA = {
   lock: {
     type: "text",
     isKey: true,
@@ -24,7 +21,9 @@ export const FENCE_SCHEMA: OptionSchema<FenceFlags> = {
     doc: "Writes only if --lock-token holds this lock, and exits with 12 otherwise. caucus lock sets both for its command, as CAUCUS_LOCK and CAUCUS_LOCK_TOKEN.",
   },
   lockToken: { type: "integer", doc: "With --lock: the fencing token." },
-};
+} as const satisfies AnySchema;
+
+export type FenceFlags = FlagsOf<typeof FENCE_SCHEMA>;
 
 export function fenceOf({ lock, lockToken }: FenceFlags): WriteOptions["lock"] {
   if (lock !== undefined && lockToken !== undefined) return { name: lock, token: lockToken };
@@ -32,29 +31,29 @@ export function fenceOf({ lock, lockToken }: FenceFlags): WriteOptions["lock"] {
   throw new ExitError("usage", "--lock and --lock-token must be given together");
 }
 
-export interface ChangeOptions<Values> extends CommandOptions<Values> {
+export interface ChangeOptions<Schema extends AnySchema> extends CommandOptions<Schema> {
   /** For a command that only shows something unless it is told more. Default: it always changes. */
-  isChange?(values: Values, positionals: readonly string[]): boolean;
+  isChange?(values: FlagsOf<Schema>, positionals: readonly string[]): boolean;
 }
 
 /**
  * A command that changes something other than keys. A cluster can fence only writes of keys, so
  * this asks whether the lock is held just before it begins.
  */
-export function defineChange<Values extends ClientFlags>(
-  options: ChangeOptions<Values>,
+export function defineChange<const Schema extends AnySchema & Record<keyof ClientFlags, unknown>>(
+  options: ChangeOptions<Schema>,
 ): CliCommand {
   const lock = {
     ...FENCE_SCHEMA.lock,
     doc: "First checks that --lock-token holds this lock, and exits with 12 otherwise. caucus lock sets both for its command.",
   };
-  return defineCommand<Values & FenceFlags>({
+  return defineCommand<Schema>({
     ...options,
-    schema: { ...options.schema, ...FENCE_SCHEMA, lock } as OptionSchema<Values & FenceFlags>,
+    schema: { ...options.schema, ...FENCE_SCHEMA, lock },
     async run(flags, context, positionals, sources) {
       const isChange = options.isChange?.(flags, positionals) ?? true;
       const isAsked = [sources["lock"], sources["lockToken"]].some((one) => one?.kind === "flag");
-      if (isChange || isAsked) await requireLock(flags);
+      if (isChange || isAsked) await requireLock(flags as ClientFlags & FenceFlags);
       return options.run(flags, context, positionals, sources);
     },
   });

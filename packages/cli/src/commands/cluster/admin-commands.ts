@@ -1,16 +1,18 @@
 /**
  * `caucus cluster explain|add|promote|demote|remove|transfer`: manages the members of a running cluster.
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, printable } from "@caucus/base";
 import {
+  type AnySchema,
   type CliCommand,
   type CommandContext,
   createProgressBar,
   defineCommand,
   defineCommandGroup,
+  forDemos,
   jsonText,
-  type OptionSchema,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ClusterView, MembershipReceipt } from "@caucus/client";
@@ -36,11 +38,7 @@ function printChange(
   context.stdout.write(`${said}; voters: ${list(voters)}; learners: ${list(learners)}\n`);
 }
 
-interface AddFlags extends ClientFlags {
-  readonly noWait: boolean;
-}
-
-const ADD: CliCommand = defineChange<AddFlags>({
+const ADD: CliCommand = defineChange({
   name: "cluster add",
   summary: "adds a running node as a learner, and waits until it has caught up",
   about: [
@@ -110,20 +108,16 @@ async function appliedIndexOf(client: Client, id: number): Promise<number> {
   return reports.find((member) => member.id === id)?.report?.appliedIndex ?? 0;
 }
 
-interface VoterFlags extends ClientFlags {
-  readonly force: boolean;
-}
-
-const VOTER_SCHEMA: OptionSchema<VoterFlags> = {
+const VOTER_SCHEMA = {
   force: {
     type: "flag",
     settableBy: "flag",
     doc: "Makes the change even if too few voters would be left to commit anything. Then no writes are possible until some of them return.",
   },
   ...ADMIN_SCHEMA,
-};
+} as const satisfies AnySchema;
 
-const PROMOTE: CliCommand = defineChange<VoterFlags>({
+const PROMOTE: CliCommand = defineChange({
   name: "cluster promote",
   summary: "makes a learner a voter",
   about: [
@@ -139,7 +133,7 @@ const PROMOTE: CliCommand = defineChange<VoterFlags>({
   },
 });
 
-const DEMOTE: CliCommand = defineChange<VoterFlags>({
+const DEMOTE: CliCommand = defineChange({
   name: "cluster demote",
   summary: "makes a voter a learner",
   about: [
@@ -155,7 +149,7 @@ const DEMOTE: CliCommand = defineChange<VoterFlags>({
   },
 });
 
-const REMOVE: CliCommand = defineChange<VoterFlags>({
+const REMOVE: CliCommand = defineChange({
   name: "cluster remove",
   summary: "removes a voter or learner from the cluster",
   about: [
@@ -171,7 +165,7 @@ const REMOVE: CliCommand = defineChange<VoterFlags>({
   },
 });
 
-const TRANSFER: CliCommand = defineChange<ClientFlags>({
+const TRANSFER: CliCommand = defineChange({
   name: "cluster transfer",
   summary: "hands over leadership to another voter",
   about: [
@@ -203,7 +197,7 @@ async function viewWithLeader(client: Client): Promise<ClusterView> {
   }
 }
 
-const EXPLAIN: CliCommand = defineCommand<ClientFlags>({
+const EXPLAIN: CliCommand = defineCommand({
   name: "cluster explain",
   summary: "explains who leads, who votes, and what happens if a node fails",
   about: [
@@ -242,9 +236,9 @@ const ADMIN_COMMANDS: readonly CliCommand[] = [
 
 export const CLUSTER_COMMAND: CliCommand = defineCommandGroup({
   name: "cluster",
-  summary: "runs nodes from a directory of configuration files; changes the members of a cluster",
+  summary: "changes the members of a cluster; runs nodes from a directory of configuration files",
   about: [
-    "start, stop, restart, status, logs, test and clean work on nodes on this machine: one per configuration file conf/NAME.toml, with logs/NAME.log and logs/NAME.pid. The other commands work on any running cluster, through any of its nodes.",
+    "The first commands work on any running cluster, through any of its nodes. Those for local demos work on nodes on this machine: one per configuration file conf/NAME.toml, with logs/NAME.log and logs/NAME.pid.",
   ],
-  commands: [...LOCAL_COMMANDS, ...ADMIN_COMMANDS],
+  commands: [...ADMIN_COMMANDS, ...LOCAL_COMMANDS.map(forDemos)],
 });

@@ -1,6 +1,6 @@
 /** Shared by the commands that manage the members of a cluster. */
 
-import { ExitError, type OptionSchema } from "@caucus/cli-base/internal";
+import { type AnySchema, ExitError } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, endpointAt } from "@caucus/cli-base/internal/client";
 import type { Client, ClusterView } from "@caucus/client";
 import { viewsBehind } from "./node-reports.ts";
@@ -9,10 +9,10 @@ import { viewsBehind } from "./node-reports.ts";
  * The client flags with a longer timeout, because a membership change may have to commit a joint
  * configuration before the new one.
  */
-export const ADMIN_SCHEMA: OptionSchema<ClientFlags> = {
+export const ADMIN_SCHEMA = {
   ...CLIENT_SCHEMA,
   timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, default: 30_000 },
-};
+} as const satisfies AnySchema;
 
 /** Parses the id of a node. Throws ExitError `usage` unless it is a positive integer. */
 export function idOf(text: string | undefined): number {

@@ -1,13 +1,9 @@
 /** `caucus top` and `caucus kv usage`. */
+
 import { printable } from "@caucus/base";
 import { type CliCommand, defineCommand, print, tableText } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { ThrottleView, TopView, TrafficView, UsageView } from "@caucus/client";
-
-interface RowFlags extends ClientFlags {
-  readonly depth: number;
-  readonly limit: number;
-}
 
 const SORTS = ["calls", "received", "sent", "time", "errors", "watches"] as const;
 const LIMIT = { type: "integer", max: 100, doc: "The most rows in a table." } as const;
@@ -16,9 +12,7 @@ const LIMIT = { type: "integer", max: 100, doc: "The most rows in a table." } as
 const THROTTLES_TIMEOUT_MS = 2_000;
 const NAMED_THROTTLES_MAX = 10;
 
-export const TOP_COMMAND: CliCommand = defineCommand<
-  RowFlags & { readonly sort: (typeof SORTS)[number] }
->({
+export const TOP_COMMAND: CliCommand = defineCommand({
   name: "top",
   summary: "shows the callers and prefixes with the most traffic",
   about: [
@@ -73,7 +67,7 @@ function topText(
   return [table, "", "Rates are averages of the last 10 to 20 seconds.", ...notes].join("\n");
 }
 
-export const USAGE: CliCommand = defineCommand<RowFlags>({
+export const USAGE: CliCommand = defineCommand({
   name: "kv usage",
   summary: "sums keys, bytes and history by prefix",
   about: [

@@ -1,9 +1,9 @@
 import { type CliCommand, defineCommand, jsonText, tableText } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { KnownMember } from "@caucus/client";
 
 /** `caucus members`: lists all nodes that the responding node knows of. */
-export const MEMBERS_COMMAND: CliCommand = defineCommand<ClientFlags>({
+export const MEMBERS_COMMAND: CliCommand = defineCommand({
   name: "members",
   summary: "lists all known nodes with their role, service and state",
   about: [

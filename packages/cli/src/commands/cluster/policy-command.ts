@@ -1,21 +1,15 @@
 import { printable } from "@caucus/base";
 import { type CliCommand, jsonText } from "@caucus/cli-base/internal";
-import { type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { clientOf } from "@caucus/cli-base/internal/client";
 import type { ClusterView, MembershipPolicy } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
-
-interface PolicyFlags extends ClientFlags {
-  readonly automatic: "as-it-is" | "on" | "off";
-  readonly handOver: "on" | "off" | undefined;
-  readonly readmit: string | undefined;
-}
 
 /**
  * `caucus cluster policy`: shows or changes what automatic membership may do, and shows what it
  * did.
  */
-export const POLICY_COMMAND: CliCommand = defineChange<PolicyFlags>({
+export const POLICY_COMMAND: CliCommand = defineChange({
   name: "cluster policy",
   summary: "shows or changes the policy of automatic membership, and shows what it did",
   about: [

@@ -1,12 +1,12 @@
 /** `caucus status`: shows the cluster as its nodes see it. */
 
 import {
+  type AnySchema,
   type CliCommand,
   type CommandContext,
   defineCommand,
   type ExitName,
   jsonText,
-  type OptionSchema,
   tableText,
 } from "@caucus/cli-base/internal";
 import {
@@ -19,7 +19,7 @@ import type { Client, ClusterView } from "@caucus/client";
 import { bestView, type NodeReport, noAnswer, reportOf, viewsBehind } from "./node-reports.ts";
 
 /** Here the timeout applies to each node, so its default is lower than in other commands. */
-export const STATUS_SCHEMA: OptionSchema<ClientFlags> = {
+export const STATUS_SCHEMA = {
   ...CLIENT_SCHEMA,
   endpoint: {
     ...CLIENT_SCHEMA.endpoint,
@@ -30,9 +30,9 @@ export const STATUS_SCHEMA: OptionSchema<ClientFlags> = {
     default: 2_000,
     doc: "How long to wait for the answer of each node.",
   },
-};
+} as const satisfies AnySchema;
 
-export const STATUS_COMMAND: CliCommand = defineCommand<ClientFlags>({
+export const STATUS_COMMAND: CliCommand = defineCommand({
   name: "status",
   summary: "shows the members of a cluster, its leader, terms and log indexes",
   about: ["Shows the members of a cluster, who leads, and how far each member's log has come."],

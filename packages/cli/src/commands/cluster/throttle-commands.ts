@@ -1,4 +1,5 @@
 /** `caucus throttle set|list|delete`. */
+
 import { printable } from "@caucus/base";
 import {
   type CliCommand,
@@ -24,7 +25,7 @@ function printThrottles(
   return "ok";
 }
 
-const SET = defineChange<ClientFlags & { readonly rate: number }>({
+const SET = defineChange({
   name: "throttle set",
   summary: "slows a caller down",
   about: [
@@ -53,7 +54,7 @@ const SET = defineChange<ClientFlags & { readonly rate: number }>({
   },
 });
 
-const LIST = defineCommand<ClientFlags>({
+const LIST = defineCommand({
   name: "throttle list",
   summary: "lists the callers that are slowed down",
   about: ["Shows the rate that each has at a member."],
@@ -62,7 +63,7 @@ const LIST = defineCommand<ClientFlags>({
     printThrottles(context, flags, await clientOf(flags).listThrottles()),
 });
 
-const DELETE = defineChange<ClientFlags>({
+const DELETE = defineChange({
   name: "throttle delete",
   summary: "gives a caller its full speed back",
   about: ["Prints the remaining throttles."],

@@ -6,9 +6,9 @@ import {
   jsonText,
   tableText,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 
-const STATUS: CliCommand = defineCommand<ClientFlags>({
+const STATUS: CliCommand = defineCommand({
   name: "cluster upgrade status",
   summary: "shows the state level of the cluster, and which members hold it back",
   about: [

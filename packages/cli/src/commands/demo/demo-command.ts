@@ -1,42 +1,32 @@
 /** `caucus demo`: a cluster of three processes in one terminal. None of them outlives the demo. */
+
+import { writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { LogLevel } from "@caucus/base";
 import {
+  type AnySchema,
   type CliCommand,
   type CommandContext,
   defineCommand,
   EXIT_CODES,
   ExitError,
   type ExitName,
-  type OptionSchema,
+  type FlagsOf,
+  forDemos,
+  makeDirectory,
   withoutOwnVariables,
 } from "@caucus/cli-base/internal";
-import { clientOf } from "@caucus/cli-base/internal/client";
 import { watchStopSignals } from "@caucus/cli-base/internal/process";
 import { LOG_SCHEMA } from "@caucus/daemon/internal/options";
-import { ScratchFolder } from "../../launch/scratch-folder.ts";
+import { argumentsOf, clientFor, type StartNodeOptions } from "../../launch/child-node.ts";
+import { createAdminToken, createSecretFiles, PRIVATE } from "../../launch/cluster-credentials.ts";
 import { describeExit, type NodeExit, spawnNode } from "../../launch/spawn-node.ts";
+import { NodeHome } from "../../launch/start-node.ts";
 import { waitFor, whyNotReady } from "../../launch/waiting.ts";
 import { type DemoChild, reviveOnSignal } from "./demo-child.ts";
-import { createDemoOutput, type DemoOutput, welcomeText } from "./demo-output.ts";
-import {
-  choosePorts,
-  DEMO_NODES,
-  type DemoPorts,
-  HOST,
-  PORT_SCHEMA,
-  type PortFlags,
-} from "./demo-ports.ts";
-import { type DemoFiles, prepareSecret, prepareToken } from "./demo-security.ts";
+import { createDemoOutput, type DemoFiles, type DemoOutput, welcomeText } from "./demo-output.ts";
+import { choosePorts, DEMO_NODES, type DemoPorts, HOST, PORT_SCHEMA } from "./demo-ports.ts";
 
-export interface DemoFlags extends PortFlags {
-  readonly secure: boolean;
-  readonly dataDir: string | undefined;
-  readonly storage: "auto" | "rocksdb" | "lmdb" | "memory";
-  readonly logLevel: LogLevel;
-}
-
-const DEMO_SCHEMA: OptionSchema<DemoFlags> = {
+const DEMO_SCHEMA = {
   secure: {
     type: "flag",
     doc: "Creates a secret, which turns on TLS, sealed gossip and authentication, and a token to try them with.",
@@ -55,20 +45,24 @@ const DEMO_SCHEMA: OptionSchema<DemoFlags> = {
     doc: "Where the nodes keep the log and the data. auto is rocksdb, or lmdb on a platform without a build of RocksDB.",
   },
   logLevel: LOG_SCHEMA.logLevel,
-};
+} as const satisfies AnySchema;
+
+export type DemoFlags = FlagsOf<typeof DEMO_SCHEMA>;
 
 /** A node that takes longer to stop is killed. */
 const STOP_LIMIT_MS = 10_000;
 
-export const DEMO_COMMAND: CliCommand = defineCommand<DemoFlags>({
-  name: "demo",
-  summary: `runs a cluster of ${DEMO_NODES} nodes on this machine to try out`,
-  about: [
-    `Runs ${DEMO_NODES} nodes in separate processes on 127.0.0.1. Once the cluster is ready, prints curl, etcdctl and dig commands to try. Until then, it shows only warnings and errors, unless the start fails or --log-level is debug. All nodes stop on Ctrl+C, or when the program that started the demo ends.`,
-  ],
-  schema: DEMO_SCHEMA,
-  run: runDemo,
-});
+export const DEMO_COMMAND: CliCommand = forDemos(
+  defineCommand({
+    name: "demo",
+    summary: `runs a cluster of ${DEMO_NODES} nodes on this machine to try out`,
+    about: [
+      `Runs ${DEMO_NODES} nodes in separate processes on 127.0.0.1. Once the cluster is ready, prints curl, etcdctl and dig commands to try. Until then, it shows only warnings and errors, unless the start fails or --log-level is debug. All nodes stop on Ctrl+C, or when the program that started the demo ends.`,
+    ],
+    schema: DEMO_SCHEMA,
+    run: runDemo,
+  }),
+);
 
 /** By the time this settles, every process that it started has ended. */
 async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitName> {
@@ -78,8 +72,9 @@ async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitN
     context.environment.NO_COLOR,
     flags.logLevel !== "debug",
   );
-  const scratch = flags.dataDir === undefined ? new ScratchFolder("caucus-demo-") : undefined;
-  const dataDir = scratch?.path ?? resolve(flags.dataDir ?? "");
+  const home = new NodeHome();
+  const dataDir =
+    flags.dataDir === undefined ? home.folder("caucus-demo-") : resolve(flags.dataDir);
   const children: DemoChild[] = [];
   let impatient = false;
   // Watch the parent: npm forwards signals to a shell, which dies and leaves its children running.
@@ -87,20 +82,22 @@ async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitN
     parent: "ppid",
     again: () => {
       impatient = true;
-      for (const child of children) child.signal("SIGKILL");
+      home.signal("SIGKILL");
     },
   });
   try {
-    const files = flags.secure ? await prepareSecret(dataDir) : undefined;
-    const secret = files === undefined ? [] : ["--secret-file", files.secretFile];
+    const files = flags.secure ? await createDemoFiles(dataDir) : undefined;
     const start = (label: number): DemoChild => {
-      const args = [...nodeArguments(flags, ports, label, dataDir), ...secret];
+      const args = argumentsOf({
+        ...nodeOptions(flags, ports, label, dataDir),
+        secretFile: files?.secretFile,
+      });
       const onLine = (line: string): void => output.nodeLine(label, line);
       const environment = withoutOwnVariables(context.environment);
       const child = Object.assign(spawnNode({ args, environment, onLine, isDetached: true }), {
         label,
       });
-      scratch?.usedBy(child);
+      home.spawned(child);
       children.push(child);
       return child;
     };
@@ -115,8 +112,7 @@ async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitN
     });
   } finally {
     output.endStart(true);
-    await stopAll(children);
-    await scratch?.remove();
+    await home.stopped(STOP_LIMIT_MS);
     stop.dispose();
   }
   return impatient ? "interrupted" : "ok";
@@ -139,7 +135,7 @@ async function watchOver(
   { output, context, files, start, stop }: DemoRun,
 ): Promise<void> {
   const endpoints = ports.api.map((port) => `${files ? "https" : "http"}://${HOST}:${port}`);
-  const client = clientOf({ endpoint: endpoints, secretFile: files?.secretFile });
+  const client = clientFor(endpoints, files ?? {});
   const readiness = new AbortController();
   const first = await Promise.race([
     stop,
@@ -160,7 +156,7 @@ async function watchOver(
       etcd: `${HOST}:${ports.etcd[index]}`,
       dnsPort: ports.dns[index],
     }));
-    if (files !== undefined) await prepareToken(client, files);
+    if (files !== undefined) await writeToken(endpoints, files);
     context.stdout.write(welcomeText(nodes, dataDir, files));
   }
   output.endStart(false);
@@ -185,35 +181,38 @@ function startFailure(label: number, end: NodeExit): ExitError {
   );
 }
 
-function nodeArguments(
+function nodeOptions(
   flags: DemoFlags,
   ports: DemoPorts,
-  label: number,
+  id: number,
   dataDir: string,
-): readonly string[] {
-  const own = `${HOST}:${ports.api[label - 1]}`;
-  const others = ports.api.map((port) => `${HOST}:${port}`).filter((address) => address !== own);
-  return [
-    ...["--id", String(label)],
-    ...["--listen", own],
-    ...["--etcd-addr", `${HOST}:${ports.etcd[label - 1]}`],
-    ...[
-      "--dns-addr",
-      `${HOST}:${ports.dns[label - 1]}`,
-      ...(flags.secure ? ["--dns-role", "reader"] : []),
-    ],
-    ...["--join", others.join(",")],
-    ...["--storage", flags.storage],
-    ...["--data-dir", join(dataDir, `node-${label}`)],
-    ...["--log-level", flags.logLevel, "--log-format", "json"],
-  ];
+): StartNodeOptions {
+  const listen = `${HOST}:${ports.api[id - 1]}`;
+  return {
+    id,
+    listen,
+    etcdAddr: `${HOST}:${ports.etcd[id - 1]}`,
+    dnsAddr: `${HOST}:${ports.dns[id - 1]}`,
+    dnsRole: flags.secure ? "reader" : undefined,
+    join: ports.api.map((port) => `${HOST}:${port}`).filter((address) => address !== listen),
+    storage: flags.storage,
+    dataDir: join(dataDir, `node-${id}`),
+    logLevel: flags.logLevel,
+    logFormat: "json",
+  };
 }
 
-async function stopAll(children: readonly DemoChild[]): Promise<void> {
-  for (const child of children) child.signal("SIGTERM");
-  const limit = setTimeout(() => {
-    for (const child of children) child.signal("SIGKILL");
-  }, STOP_LIMIT_MS);
-  await allEnded(children);
-  clearTimeout(limit);
+async function createDemoFiles(dataDir: string): Promise<DemoFiles> {
+  makeDirectory(dataDir);
+  const [tokenFile, headerFile] = [join(dataDir, "token"), join(dataDir, "header")];
+  return { ...(await createSecretFiles(dataDir)), tokenFile, headerFile };
+}
+
+async function writeToken(endpoints: readonly string[], files: DemoFiles): Promise<void> {
+  const token = await createAdminToken(
+    endpoints.map((endpoint) => clientFor([endpoint], files)),
+    "demo",
+  );
+  await writeFile(files.tokenFile, `${token}\n`, PRIVATE);
+  await writeFile(files.headerFile, `Authorization: Bearer ${token}\n`, PRIVATE);
 }

@@ -1,7 +1,6 @@
 /** The output of the demo: its own lines, and the log lines of its nodes. */
 import { createLinePrinter, type TextSink, wantsColour } from "@caucus/cli-base/internal/logger";
 import { HOST } from "./demo-ports.ts";
-import type { DemoFiles } from "./demo-security.ts";
 
 /** ANSI colours of the prefixes, one per node, then the demo's own. */
 const PREFIX_COLOURS = [36, 35, 33] as const;
@@ -10,6 +9,15 @@ const OWN_COLOUR = 32;
 const INFO = '{"level":30,';
 /** A start that logs more is in trouble, so further lines are shown. */
 const HELD_MAX = 200;
+
+/** What `--secure` adds: a secret, and the files with which the user gets in. */
+export interface DemoFiles {
+  readonly secretFile: string;
+  readonly caFile: string;
+  readonly tokenFile: string;
+  /** For `curl -H @FILE`, which keeps the token out of the list of processes. */
+  readonly headerFile: string;
+}
 
 export interface DemoOutput {
   /** A line of one node, prefixed with its name. */

@@ -1,7 +1,8 @@
 /** The ports of the nodes of `caucus demo`. */
+
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { ExitError, type OptionSchema } from "@caucus/cli-base/internal";
+import { type AnySchema, ExitError, type FlagsOf } from "@caucus/cli-base/internal";
 import { checkPorts, whyNotListen } from "@caucus/cli-base/internal/process";
 
 /** How many nodes the demo runs. */
@@ -15,13 +16,7 @@ const ETCD_PORT_BASE = 12_379;
 const DNS_PORT_BASE = 18_600;
 const FIRST_PORT = { type: "integer", min: 1, max: 65_535 - DEMO_NODES + 1 } as const;
 
-export interface PortFlags {
-  readonly portBase: number;
-  readonly etcdPortBase: number | undefined;
-  readonly dnsPortBase?: number | undefined;
-}
-
-export const PORT_SCHEMA: OptionSchema<PortFlags> = {
+export const PORT_SCHEMA = {
   portBase: {
     ...FIRST_PORT,
     default: PORT_BASE,
@@ -37,7 +32,9 @@ export const PORT_SCHEMA: OptionSchema<PortFlags> = {
     defaultText: `${DNS_PORT_BASE}, or any free ports if one is taken or --port-base is changed`,
     doc: "The same for DNS.",
   },
-};
+} as const satisfies AnySchema;
+
+export type PortFlags = FlagsOf<typeof PORT_SCHEMA>;
 
 /** One of each for every node. */
 export interface DemoPorts {

@@ -1,12 +1,13 @@
 import { resolve } from "node:path";
 import {
+  type AnySchema,
   type CliCommand,
   defineCommand,
   ExitError,
+  type FlagsOf,
   print,
   type Sources,
 } from "@caucus/cli-base/internal";
-import type { ClientFlags } from "@caucus/cli-base/internal/client";
 import { STATUS_SCHEMA } from "../cluster/status-command.ts";
 import { judgeAcls } from "./acl-checks.ts";
 import { judgeAgents, MEMBERS_UNCHECKED } from "./agent-checks.ts";
@@ -14,12 +15,25 @@ import { judgeCluster } from "./cluster-checks.ts";
 import { type Finding, findingLines } from "./finding.ts";
 import { surveyCluster } from "./survey.ts";
 
-interface DoctorFlags extends ClientFlags {
-  readonly dataDir: string | undefined;
-  readonly strict: boolean;
-}
+const DOCTOR_SCHEMA = {
+  dataDir: {
+    type: "path",
+    placeholder: "DIR",
+    settableBy: "flag",
+    doc: "Checks this data directory, and no cluster.",
+  },
+  strict: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Exits with 15 for warnings too, except those about the version of Node.js and about refused clients.",
+  },
+  ...STATUS_SCHEMA,
+  timeoutMs: { ...STATUS_SCHEMA.timeoutMs, default: 5_000 },
+} as const satisfies AnySchema;
 
-export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
+type DoctorFlags = FlagsOf<typeof DOCTOR_SCHEMA>;
+
+export const DOCTOR_COMMAND: CliCommand = defineCommand({
   name: "doctor",
   otherWords: ["diagnose"],
   summary: "looks for faults in a running cluster or a data directory, and gives advice",
@@ -28,21 +42,7 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
     "With --data-dir, it checks that directory instead: whether a node would start from it, whether all data can be read, and its disk. The node can't start meanwhile.",
     "Exits with 15 if it finds a problem.",
   ],
-  schema: {
-    dataDir: {
-      type: "path",
-      placeholder: "DIR",
-      settableBy: "flag",
-      doc: "Checks this data directory, and no cluster.",
-    },
-    strict: {
-      type: "flag",
-      settableBy: "flag",
-      doc: "Exits with 15 for warnings too, except those about the version of Node.js and about refused clients.",
-    },
-    ...STATUS_SCHEMA,
-    timeoutMs: { ...STATUS_SCHEMA.timeoutMs, default: 5_000 },
-  },
+  schema: DOCTOR_SCHEMA,
   async run(flags, context, _, sources) {
     const findings = await examine(flags, sources);
     const problems = findings.filter(({ severity }) => severity === "problem").length;

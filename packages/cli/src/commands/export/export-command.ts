@@ -10,19 +10,13 @@ import {
   keysText,
   systemCode,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { lineOf } from "@caucus/migrate/internal";
-import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
+import { resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { BACKUP_OPTION, withKeySource } from "../undo/backup-option.ts";
 import { type KeySource, lastingOf, type Selection } from "../undo/key-source.ts";
 
-interface ExportFlags extends ClientFlags {
-  readonly prefix: string | undefined;
-  readonly revision: GivenRevision | undefined;
-  readonly backup: string | undefined;
-}
-
-export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
+export const EXPORT_COMMAND: CliCommand = defineCommand({
   name: "export",
   otherWords: ["dump"],
   summary: "prints the keys of a prefix as NDJSON, for caucus import",

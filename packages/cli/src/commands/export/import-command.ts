@@ -1,4 +1,5 @@
 /** `caucus import`: checks its input, and then writes it, or shows what it would write. */
+
 import { isUtf8 } from "node:buffer";
 import { createReadStream, existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
@@ -7,12 +8,14 @@ import { buffer } from "node:stream/consumers";
 import { CaucusError, printable } from "@caucus/base";
 import { isOfBolt, SIGNATURE_BYTES } from "@caucus/base/internal";
 import {
+  type AnySchema,
   type CliCommand,
   type CommandContext,
   createProgressBar,
   defineCommand,
   ExitError,
   exitNameOf,
+  type FlagsOf,
   keysText,
   optionName,
   type ProgressBar,
@@ -22,25 +25,21 @@ import {
   shownValue,
   systemCode,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client } from "@caucus/client";
 import {
   AS_PRINTED,
   checkedKeys,
   FORMATS,
-  type Format,
   FROM_CONSUL_SCHEMA,
   FROM_ETCD_SCHEMA,
-  type FromConsulFlags,
-  type FromEtcdFlags,
   type ImportedKey,
   type Input,
   isEncodedText,
   readInput,
   TARGET_SCHEMA,
-  type TargetFlags,
 } from "@caucus/migrate/internal";
-import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
+import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { clusterSource } from "../undo/key-source.ts";
 import {
   applyReview,
@@ -59,20 +58,52 @@ import {
   writeBatch,
 } from "./key-batches.ts";
 
-interface ImportFlags extends ClientFlags, FenceFlags, FromEtcdFlags, FromConsulFlags, TargetFlags {
-  readonly format: Format | "auto";
-  readonly prefix: string | undefined;
-  readonly existing: Existing;
-  readonly controllersStopped: boolean;
-  readonly dryRun: boolean;
-}
-
 const FILE_DOC = "The file to read, or - for standard input.";
 const SNAPSHOT = "a snapshot of etcd";
 /** The options that all forms of the command have. */
 const SHARED = ["dryRun", "json", "timeoutMs"];
 
-export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
+const IMPORT_SCHEMA = {
+  format: {
+    type: "choice",
+    choices: ["auto", ...FORMATS],
+    default: "auto",
+    settableBy: "flag",
+    doc: "With auto, the first three are known by their content, and the others by the name of the file.",
+  },
+  prefix: {
+    type: "text",
+    isKey: true,
+    settableBy: "flag",
+    doc: "Puts this before every key, as it is: config/ needs its slash.",
+  },
+  existing: {
+    type: "choice",
+    choices: ["refuse", "keep", "overwrite"],
+    default: "refuse",
+    settableBy: "flag",
+    doc: "What to do about a key that exists already. With refuse, the import stops and exits with 11.",
+  },
+  controllersStopped: CONTROLLERS_STOPPED_OPTION,
+  dryRun: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line. For a whole store, it lists all that does not fit, stays behind or will differ.",
+  },
+  ...FENCE_SCHEMA,
+  ...CLIENT_SCHEMA,
+  timeoutMs: {
+    ...CLIENT_SCHEMA.timeoutMs,
+    doc: "How long to wait for each transaction, or each answer of etcd or Consul.",
+  },
+  ...FROM_ETCD_SCHEMA,
+  ...FROM_CONSUL_SCHEMA,
+  ...TARGET_SCHEMA,
+} as const satisfies AnySchema;
+
+type ImportFlags = FlagsOf<typeof IMPORT_SCHEMA>;
+
+export const IMPORT_COMMAND: CliCommand = defineCommand({
   name: "import",
   otherWords: ["load"],
   summary: "writes the keys of an export of Caucus, etcd or Consul, or of .env, JSON or YAML",
@@ -85,43 +116,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     "--from-consul does the same for Consul. It copies the keys with their flags, the ACLs with the secrets of their tokens, and the nodes that run no agent with their services and checks, and lists what it leaves behind.",
   ],
   positionals: [{ name: "FILE", doc: FILE_DOC, optional: true }],
-  schema: {
-    format: {
-      type: "choice",
-      choices: ["auto", ...FORMATS],
-      default: "auto",
-      settableBy: "flag",
-      doc: "With auto, the first three are known by their content, and the others by the name of the file.",
-    },
-    prefix: {
-      type: "text",
-      isKey: true,
-      settableBy: "flag",
-      doc: "Puts this before every key, as it is: config/ needs its slash.",
-    },
-    existing: {
-      type: "choice",
-      choices: ["refuse", "keep", "overwrite"],
-      default: "refuse",
-      settableBy: "flag",
-      doc: "What to do about a key that exists already. With refuse, the import stops and exits with 11.",
-    },
-    controllersStopped: CONTROLLERS_STOPPED_OPTION,
-    dryRun: {
-      type: "flag",
-      settableBy: "flag",
-      doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line. For a whole store, it lists all that does not fit, stays behind or will differ.",
-    },
-    ...FENCE_SCHEMA,
-    ...CLIENT_SCHEMA,
-    timeoutMs: {
-      ...CLIENT_SCHEMA.timeoutMs,
-      doc: "How long to wait for each transaction, or each answer of etcd or Consul.",
-    },
-    ...FROM_ETCD_SCHEMA,
-    ...FROM_CONSUL_SCHEMA,
-    ...TARGET_SCHEMA,
-  },
+  schema: IMPORT_SCHEMA,
   async run(flags, context, [file], sources) {
     const isSnapshot = file !== undefined && (await isOfEtcd(file, sources));
     refuseOtherForms(flags, file, sources, isSnapshot);

@@ -1,9 +1,12 @@
 /** The commands of `caucus kv` that concern changes: those to come, and those that are still kept. */
+
 import { CaucusError, printable } from "@caucus/base";
 import {
+  type AnySchema,
   type CliCommand,
   defineCommand,
   ExitError,
+  type FlagsOf,
   type IntegerOption,
   parseValue,
   print,
@@ -11,7 +14,7 @@ import {
   shownValue,
   tableText,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { Change, Client } from "@caucus/client";
 import { KEY } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";
@@ -26,13 +29,7 @@ import { reporter, untilStopped } from "../client/until-stopped.ts";
 const LINES =
   "Each line has the revision, what happened, the key and the value. Long values are cut; --json prints them in full, one object per line.";
 
-interface WatchFlags extends ClientFlags {
-  readonly exact: boolean;
-  readonly revision: GivenRevision | undefined;
-  readonly previous: boolean;
-}
-
-export const WATCH: CliCommand = defineCommand<WatchFlags>({
+export const WATCH: CliCommand = defineCommand({
   name: "kv watch",
   otherWords: ["follow", "tail"],
   summary: "prints changes of keys as they happen",
@@ -66,7 +63,7 @@ export const WATCH: CliCommand = defineCommand<WatchFlags>({
     }),
 });
 
-export const HISTORY: CliCommand = defineCommand<ClientFlags>({
+export const HISTORY: CliCommand = defineCommand({
   name: "kv history",
   otherWords: ["versions"],
   summary: "prints the changes of a key that are still kept",
@@ -100,7 +97,7 @@ function changeText(change: Change): string {
   return printable(`${revision}  ${type}  ${key}${value}${before}`);
 }
 
-export const COMPACT: CliCommand = defineChange<ClientFlags>({
+export const COMPACT: CliCommand = defineChange({
   name: "kv compact",
   summary: "removes the history before a revision",
   about: [
@@ -122,12 +119,6 @@ export const COMPACT: CliCommand = defineChange<ClientFlags>({
   },
 });
 
-interface RetentionFlags extends ClientFlags {
-  readonly revisionsMax: number | undefined;
-  readonly ageMaxMs: number | undefined;
-  readonly bytesMax: number | undefined;
-}
-
 function limitOf(what: string): IntegerOption {
   const doc = `Sets ${what}; 0 for no limit.`;
   return { type: "integer", min: 0, settableBy: "flag", defaultText: "unchanged", doc };
@@ -137,16 +128,20 @@ function setsLimit({ ageMaxMs, bytesMax, revisionsMax }: RetentionFlags): boolea
   return (revisionsMax ?? ageMaxMs ?? bytesMax) !== undefined;
 }
 
-export const RETENTION: CliCommand = defineChange<RetentionFlags>({
+const RETENTION_SCHEMA = {
+  revisionsMax: limitOf("the number of revisions to keep"),
+  ageMaxMs: limitOf("how long revisions are kept"),
+  bytesMax: limitOf("the size of the history"),
+  ...CLIENT_SCHEMA,
+} as const satisfies AnySchema;
+
+type RetentionFlags = FlagsOf<typeof RETENTION_SCHEMA>;
+
+export const RETENTION: CliCommand = defineChange({
   name: "kv retention",
   summary: "shows or changes how much history is kept",
   about: ["What exceeds any of the limits is compacted, but never the last five minutes."],
-  schema: {
-    revisionsMax: limitOf("the number of revisions to keep"),
-    ageMaxMs: limitOf("how long revisions are kept"),
-    bytesMax: limitOf("the size of the history"),
-    ...CLIENT_SCHEMA,
-  },
+  schema: RETENTION_SCHEMA,
   isChange: setsLimit,
   async run(flags, context) {
     const client = clientOf(flags);

@@ -2,32 +2,28 @@
 
 import { apiJson, printable } from "@caucus/base";
 import {
+  type AnySchema,
   bytesOf,
   type CliCommand,
   defineCommand,
   defineCommandGroup,
   type ExitName,
+  type FlagsOf,
   jsonText,
-  type OptionSchema,
   shownValue,
   tableText,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ListEntry } from "@caucus/client";
 import { KEY, missingKey } from "../client/arguments.ts";
-import { type GivenRevision, resolveRevision, revisionOption } from "../client/given-revision.ts";
+import { resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { USAGE } from "../cluster/load-commands.ts";
 import { CHANGES, DIFF } from "../undo/past-commands.ts";
 import { REVERT } from "../undo/revert-command.ts";
 import { COMPACT, HISTORY, RETENTION, WATCH } from "./history-commands.ts";
 import { DELETE, PUT, TXN } from "./write-commands.ts";
 
-interface ReadFlags extends ClientFlags {
-  readonly local: boolean;
-  readonly revision: GivenRevision | undefined;
-}
-
-const READ_SCHEMA: OptionSchema<ReadFlags> = {
+const READ_SCHEMA = {
   local: {
     type: "flag",
     settableBy: "flag",
@@ -35,9 +31,9 @@ const READ_SCHEMA: OptionSchema<ReadFlags> = {
   },
   revision: revisionOption("Reads the past: what was there then.", "the latest revision"),
   ...CLIENT_SCHEMA,
-};
+} as const satisfies AnySchema;
 
-const GET: CliCommand = defineCommand<ReadFlags>({
+const GET: CliCommand = defineCommand({
   name: "kv get",
   otherWords: ["read"],
   summary: "prints the value of a key",
@@ -68,13 +64,30 @@ const GET: CliCommand = defineCommand<ReadFlags>({
   },
 });
 
-interface ListFlags extends ReadFlags {
-  readonly limit: number;
-  readonly after: string | undefined;
-  readonly keysOnly: boolean;
-}
+const LIST_SCHEMA = {
+  limit: {
+    type: "integer",
+    min: 1,
+    max: 1_000_000,
+    unit: "keys",
+    settableBy: "flag",
+    default: 1_000,
+    doc: "The maximum number of keys to list.",
+  },
+  after: {
+    type: "text",
+    isKey: true,
+    settableBy: "flag",
+    placeholder: "KEY",
+    doc: "Lists only keys after this one.",
+  },
+  keysOnly: { type: "flag", settableBy: "flag", doc: "Prints only the keys, one per line." },
+  ...READ_SCHEMA,
+} as const satisfies AnySchema;
 
-const LIST: CliCommand = defineCommand<ListFlags>({
+type ListFlags = FlagsOf<typeof LIST_SCHEMA>;
+
+const LIST: CliCommand = defineCommand({
   name: "kv list",
   otherWords: ["keys", "ls", "scan"],
   summary: "lists keys in byte order, with their values",
@@ -88,26 +101,7 @@ const LIST: CliCommand = defineCommand<ListFlags>({
       optional: true,
     },
   ],
-  schema: {
-    limit: {
-      type: "integer",
-      min: 1,
-      max: 1_000_000,
-      unit: "keys",
-      settableBy: "flag",
-      default: 1_000,
-      doc: "The maximum number of keys to list.",
-    },
-    after: {
-      type: "text",
-      isKey: true,
-      settableBy: "flag",
-      placeholder: "KEY",
-      doc: "Lists only keys after this one.",
-    },
-    keysOnly: { type: "flag", settableBy: "flag", doc: "Prints only the keys, one per line." },
-    ...READ_SCHEMA,
-  },
+  schema: LIST_SCHEMA,
   async run(flags, context, [prefix = ""]): Promise<ExitName> {
     const client = clientOf(flags);
     const at = await resolveRevision(flags.revision, client, context);

@@ -4,16 +4,17 @@ import { existsSync } from "node:fs";
 import type { WriteBody } from "@caucus/api";
 import { CaucusError, decodeText, printable } from "@caucus/base";
 import {
+  type AnySchema,
   type CliCommand,
   defineCommand,
   ExitError,
   type ExitName,
+  type FlagsOf,
   jsonText,
-  type OptionSchema,
   print,
   shownValue,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type {
   BranchResult,
   Keys,
@@ -23,7 +24,7 @@ import type {
   WriteReceipt,
 } from "@caucus/client";
 import { givenValue, KEY, missingKey } from "../client/arguments.ts";
-import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
+import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { ttlArgument, withLease } from "../locks/lease-arguments.ts";
 import { type DeletedKeys, deleteInPieces } from "./delete-in-pieces.ts";
 
@@ -54,12 +55,7 @@ function withExpiringWrites(transport: Transport, ttlMs: number): Transport {
   };
 }
 
-interface WriteFlags extends ClientFlags, FenceFlags {
-  readonly session: number | undefined;
-  readonly sequence: number | undefined;
-}
-
-const WRITE_SCHEMA: OptionSchema<WriteFlags> = {
+const WRITE_SCHEMA = {
   ...FENCE_SCHEMA,
   session: {
     type: "integer",
@@ -72,7 +68,9 @@ const WRITE_SCHEMA: OptionSchema<WriteFlags> = {
     doc: "With --session: the number of the write, counted from 1. A repetition has the same one.",
   },
   ...CLIENT_SCHEMA,
-};
+} as const satisfies AnySchema;
+
+type WriteFlags = FlagsOf<typeof WRITE_SCHEMA>;
 
 function writeOptions(flags: WriteFlags): WriteOptions {
   const { sequence, session } = flags;
@@ -85,13 +83,31 @@ function writeOptions(flags: WriteFlags): WriteOptions {
   };
 }
 
-interface PutFlags extends WriteFlags {
-  readonly lease: string | undefined;
-  readonly ttl: string | undefined;
-  readonly file: string | undefined;
-}
+const PUT_SCHEMA = {
+  file: {
+    type: "path",
+    settableBy: "flag",
+    placeholder: "PATH",
+    doc: "Reads the value from a file.",
+  },
+  lease: {
+    type: "text",
+    settableBy: "flag",
+    placeholder: "ID",
+    doc: "The key is deleted when this lease ends.",
+  },
+  ttl: {
+    type: "text",
+    settableBy: "flag",
+    placeholder: "TIME",
+    doc: "The key gets a lease of its own, and is deleted after this time, such as 30s, 5m or 1h, unless it is written again.",
+  },
+  ...WRITE_SCHEMA,
+} as const satisfies AnySchema;
 
-export const PUT: CliCommand = defineCommand<PutFlags>({
+type PutFlags = FlagsOf<typeof PUT_SCHEMA>;
+
+export const PUT: CliCommand = defineCommand({
   name: "kv put",
   otherWords: ["set", "write"],
   summary: "sets a key",
@@ -106,27 +122,7 @@ export const PUT: CliCommand = defineCommand<PutFlags>({
       optional: true,
     },
   ],
-  schema: {
-    file: {
-      type: "path",
-      settableBy: "flag",
-      placeholder: "PATH",
-      doc: "Reads the value from a file.",
-    },
-    lease: {
-      type: "text",
-      settableBy: "flag",
-      placeholder: "ID",
-      doc: "The key is deleted when this lease ends.",
-    },
-    ttl: {
-      type: "text",
-      settableBy: "flag",
-      placeholder: "TIME",
-      doc: "The key gets a lease of its own, and is deleted after this time, such as 30s, 5m or 1h, unless it is written again.",
-    },
-    ...WRITE_SCHEMA,
-  },
+  schema: PUT_SCHEMA,
   async run(flags, context, [key = "", value]): Promise<ExitName> {
     const warn = (text: string): void => void context.stderr.write(`caucus: warning: ${text}\n`);
     const write = writerOf(flags, warn);
@@ -178,12 +174,7 @@ async function consulFlagsOf(keys: Keys, key: string): Promise<string | undefine
   }
 }
 
-interface DeleteFlags extends WriteFlags {
-  readonly prefix: boolean;
-  readonly inPieces: boolean;
-}
-
-export const DELETE: CliCommand = defineCommand<DeleteFlags>({
+export const DELETE: CliCommand = defineCommand({
   name: "kv delete",
   otherWords: ["del", "remove", "rm"],
   summary: "deletes a key, or all keys with a prefix",
@@ -196,14 +187,14 @@ export const DELETE: CliCommand = defineCommand<DeleteFlags>({
       doc: "Deletes all keys that start with KEY in one revision, and says how many. None is no error.",
     },
     inPieces: {
+      requires: ["prefix"],
       type: "flag",
       settableBy: "flag",
-      doc: "With --prefix: deletes up to 1,000 keys in each revision, so that other writes go on, and fewer if the disks lack space. Shows its progress, and needs the right to read the keys. Keys that are written meanwhile may stay.",
+      doc: "Deletes up to 1,000 keys in each revision, so that other writes go on, and fewer if the disks lack space. Shows its progress, and needs the right to read the keys. Keys that are written meanwhile may stay.",
     },
     ...WRITE_SCHEMA,
   },
   async run(flags, context, [key = ""]): Promise<ExitName> {
-    if (flags.inPieces && !flags.prefix) throw new ExitError("usage", "--in-pieces needs --prefix");
     if (flags.prefix) {
       // An empty variable in a script must not delete everything.
       if (key === "") throw new ExitError("usage", "--prefix needs a KEY that is not empty");
@@ -264,7 +255,7 @@ async function deleteWithProgress(
   }
 }
 
-export const TXN: CliCommand = defineCommand<Omit<PutFlags, "lease" | "ttl">>({
+export const TXN: CliCommand = defineCommand({
   name: "kv txn",
   otherWords: ["transaction"],
   summary: "compares keys, and then reads, writes and deletes others, all at once",

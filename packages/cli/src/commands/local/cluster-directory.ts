@@ -1,18 +1,12 @@
 /** The nodes of a configuration directory, and their files. */
+
 import { constants, openSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { ExitError, type OptionSchema, systemCode } from "@caucus/cli-base/internal";
-
-/** The flags that all commands for local nodes share. */
-export interface DirectoryFlags {
-  readonly confDir: string | undefined;
-  readonly logDir: string | undefined;
-  readonly json: boolean;
-}
+import { type AnySchema, ExitError, type FlagsOf, systemCode } from "@caucus/cli-base/internal";
 
 const DEFAULT_CONF_DIR = "conf";
 
-export const DIRECTORY_SCHEMA: OptionSchema<DirectoryFlags> = {
+export const DIRECTORY_SCHEMA = {
   confDir: {
     type: "path",
     placeholder: "DIR",
@@ -26,7 +20,9 @@ export const DIRECTORY_SCHEMA: OptionSchema<DirectoryFlags> = {
     doc: "The directory for NAME.log and NAME.pid of each node; created if missing.",
   },
   json: { type: "flag", doc: "Prints one JSON object for programs." },
-};
+} as const satisfies AnySchema;
+
+export type DirectoryFlags = FlagsOf<typeof DIRECTORY_SCHEMA>;
 
 /** A node of this machine and the paths of its files. None of the files has been read yet. */
 export interface LocalNode {

@@ -2,6 +2,7 @@
  * `caucus cluster status|logs|test|clean…`: manages the local nodes of a configuration
  * directory.
  */
+
 import { existsSync } from "node:fs";
 import {
   type CliCommand,
@@ -11,14 +12,9 @@ import {
   jsonText,
 } from "@caucus/cli-base/internal";
 import { watchStopSignals } from "@caucus/cli-base/internal/process";
-import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
+import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { cleanData, cleanLogs } from "./clean-files.ts";
-import {
-  DIRECTORY_SCHEMA,
-  type DirectoryFlags,
-  type LocalNode,
-  nodeNamed,
-} from "./cluster-directory.ts";
+import { DIRECTORY_SCHEMA, type LocalNode, nodeNamed } from "./cluster-directory.ts";
 import { asJsonLines, followLog } from "./follow-log.ts";
 import { readNodeConf } from "./node-conf.ts";
 import { processStateOf } from "./node-pid.ts";
@@ -26,7 +22,7 @@ import { onDirectory, readConfs } from "./on-directory.ts";
 import { RESTART_COMMAND, START_COMMAND, STOP_COMMAND } from "./start-commands.ts";
 import { testNodes } from "./test-nodes.ts";
 
-const STATUS: CliCommand = defineCommand<DirectoryFlags>({
+const STATUS: CliCommand = defineCommand({
   name: "cluster status",
   summary: "shows which nodes of a directory are running, and where",
   about: ["Shows which nodes are running. caucus status shows what they know about each other."],
@@ -69,12 +65,7 @@ function apiAddressOf(node: LocalNode, { environment }: CommandContext): string 
   }
 }
 
-interface ShowLogFlags extends DirectoryFlags {
-  readonly lines: number;
-  readonly once: boolean;
-}
-
-const LOGS: CliCommand = defineCommand<ShowLogFlags>({
+const LOGS: CliCommand = defineCommand({
   name: "cluster logs",
   summary: "shows the log of a node and follows it",
   about: ["Shows the end of a node's log, and then new lines until Ctrl+C."],
@@ -130,7 +121,7 @@ function endAtOnce(): void {
   process.exit(EXIT_CODES.interrupted.code);
 }
 
-const TEST: CliCommand = defineCommand<DirectoryFlags & FenceFlags>({
+const TEST: CliCommand = defineCommand({
   name: "cluster test",
   summary: "checks every node, writes a key, and reads it from all nodes",
   about: [
@@ -148,7 +139,7 @@ const TEST: CliCommand = defineCommand<DirectoryFlags & FenceFlags>({
     }),
 });
 
-const CLEAN: CliCommand = defineCommand<DirectoryFlags>({
+const CLEAN: CliCommand = defineCommand({
   name: "cluster clean",
   summary: "removes only the logs of the nodes of a directory",
   about: ["Removes the log files. Empties those of running nodes."],
@@ -169,7 +160,7 @@ function cleanDataCommand(
   about: string,
   alsoLogs: boolean,
 ): CliCommand {
-  return defineCommand<DirectoryFlags>({
+  return defineCommand({
     name,
     summary,
     about: [

@@ -13,6 +13,7 @@ import { readConfigLayer, readConfigText } from "@caucus/cli-base/internal/confi
 import type { Client } from "@caucus/client";
 import {
   type Addresses,
+  checkNodeOptions,
   NODE_SCHEMA,
   type NodeFlags,
   resolveMemberSettings,
@@ -47,6 +48,7 @@ export function readNodeConf(node: LocalNode, environment: Environment): NodeCon
     );
   }
   try {
+    checkNodeOptions(flags);
     const settings = resolveMemberSettings(flags, flags.id, "");
     const { addresses } = settings;
     const source = secretSourceOf(flags, environment);

@@ -1,14 +1,15 @@
 /** `caucus cluster start`, `restart` and `stop`, for the nodes of a directory. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  type ChoiceOption,
+  type AnySchema,
   type CliCommand,
   createProgressBar,
   defineCommand,
   ExitError,
   type ExitName,
+  type FlagsOf,
   jsonText,
-  type OptionSchema,
   type ProgressBar,
 } from "@caucus/cli-base/internal";
 import { LOG_SCHEMA } from "@caucus/daemon/internal/options";
@@ -25,16 +26,8 @@ import { type LocalCluster, onDirectory, readConfs } from "./on-directory.ts";
 import { type StartedNode, startNodes } from "./start-nodes.ts";
 import { stopNodes } from "./stop-nodes.ts";
 
-interface ChosenNodeFlags extends DirectoryFlags {
-  readonly node: string | undefined;
-}
-
-interface StopFlags {
-  readonly killAfterMs: number;
-}
-
 /** For the commands that stop nodes. */
-const STOP_OPTION: OptionSchema<StopFlags> = {
+const STOP_OPTION = {
   killAfterMs: {
     type: "integer",
     min: 100,
@@ -44,7 +37,9 @@ const STOP_OPTION: OptionSchema<StopFlags> = {
     default: 10_000,
     doc: "Kills a node that is still running this long after it was told to stop.",
   },
-};
+} as const satisfies AnySchema;
+
+type StopFlags = FlagsOf<typeof STOP_OPTION>;
 
 const NODE_OPTION = {
   node: {
@@ -55,7 +50,9 @@ const NODE_OPTION = {
   },
 } as const;
 
-const LEVELS: readonly string[] = (LOG_SCHEMA.logLevel as ChoiceOption).choices;
+type ChosenNodeFlags = FlagsOf<typeof NODE_OPTION>;
+
+const LEVELS: readonly string[] = LOG_SCHEMA.logLevel.choices;
 
 const LEVEL = {
   name: "LEVEL",
@@ -63,11 +60,7 @@ const LEVEL = {
   optional: true,
 } as const;
 
-interface StartFlags extends ChosenNodeFlags {
-  readonly waitMs: number;
-}
-
-const START_SCHEMA: OptionSchema<StartFlags> = {
+const START_SCHEMA = {
   ...NODE_OPTION,
   waitMs: {
     type: "integer",
@@ -79,9 +72,11 @@ const START_SCHEMA: OptionSchema<StartFlags> = {
     doc: "How long to wait until all nodes are ready, once all of them run.",
   },
   ...DIRECTORY_SCHEMA,
-};
+} as const satisfies AnySchema;
 
-export const START_COMMAND: CliCommand = defineCommand<StartFlags>({
+type StartFlags = FlagsOf<typeof START_SCHEMA>;
+
+export const START_COMMAND: CliCommand = defineCommand({
   name: "cluster start",
   summary: "starts the nodes of a directory and waits until they are ready",
   about: [
@@ -172,9 +167,7 @@ async function whyNotReady({ client, endpoint, node }: NodeConf): Promise<string
   }
 }
 
-type RestartFlags = StartFlags & StopFlags;
-
-export const RESTART_COMMAND: CliCommand = defineCommand<RestartFlags>({
+export const RESTART_COMMAND: CliCommand = defineCommand({
   name: "cluster restart",
   summary: "stops and starts the nodes of a directory",
   about: ["Stops all nodes, or only one, and starts them again."],
@@ -229,7 +222,7 @@ function claimsOf({ addresses, dataDir, label }: NodeConf): readonly Claim[] {
   ];
 }
 
-export const STOP_COMMAND: CliCommand = defineCommand<ChosenNodeFlags & StopFlags>({
+export const STOP_COMMAND: CliCommand = defineCommand({
   name: "cluster stop",
   summary: "stops the nodes of a directory",
   about: [
@@ -239,7 +232,10 @@ export const STOP_COMMAND: CliCommand = defineCommand<ChosenNodeFlags & StopFlag
   run: (flags, context) => onDirectory(flags, context, (cluster) => stop(flags, cluster)),
 });
 
-async function stop(flags: ChosenNodeFlags & StopFlags, cluster: LocalCluster): Promise<ExitName> {
+async function stop(
+  flags: ChosenNodeFlags & DirectoryFlags & StopFlags,
+  cluster: LocalCluster,
+): Promise<ExitName> {
   const { context, directory, report } = cluster;
   report.info(flags.node === undefined ? "Stopping all nodes..." : "Stopping one node...");
   const nodes = await stopNodes(chosenNodes(flags, directory), {

@@ -1,4 +1,5 @@
 /** `caucus lease`: keys that are deleted when nobody renews their lease. */
+
 import { CaucusError, printable } from "@caucus/base";
 import {
   type CliCommand,
@@ -7,7 +8,7 @@ import {
   print,
   tableText,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
 import { aborted, untilStopped } from "../client/until-stopped.ts";
 import { leaseArgument, mayBeHexadecimal, ttlArgument, withLease } from "./lease-arguments.ts";
@@ -18,7 +19,7 @@ const ID = {
 } as const;
 const PAGE = { limit: 1_000 } as const;
 
-const GRANT = defineChange<ClientFlags>({
+const GRANT = defineChange({
   name: "lease grant",
   otherWords: ["create"],
   summary: "grants a lease, and prints its id",
@@ -34,7 +35,7 @@ const GRANT = defineChange<ClientFlags>({
   },
 });
 
-const KEEP_ALIVE = defineChange<ClientFlags & { readonly once: boolean }>({
+const KEEP_ALIVE = defineChange({
   name: "lease keep-alive",
   otherWords: ["renew", "keepalive"],
   summary: "renews a lease until it is stopped",
@@ -58,7 +59,7 @@ const KEEP_ALIVE = defineChange<ClientFlags & { readonly once: boolean }>({
     ),
 });
 
-const REVOKE = defineChange<ClientFlags>({
+const REVOKE = defineChange({
   name: "lease revoke",
   summary: "ends a lease, and deletes its keys",
   about: ["Exits with 8 if the lease does not exist."],
@@ -76,7 +77,7 @@ const REVOKE = defineChange<ClientFlags>({
   },
 });
 
-const LIST = defineCommand<ClientFlags>({
+const LIST = defineCommand({
   name: "lease list",
   summary: "lists all leases",
   about: ["Lists the leases in order of their ids."],
@@ -95,7 +96,7 @@ const LIST = defineCommand<ClientFlags>({
   },
 });
 
-const SHOW = defineCommand<ClientFlags>({
+const SHOW = defineCommand({
   name: "lease show",
   otherWords: ["timetolive"],
   summary: "shows how long a lease still lives, and its keys",

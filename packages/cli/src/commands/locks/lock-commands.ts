@@ -1,25 +1,22 @@
 /** `caucus lock` and `caucus elect`: run a program while holding a lock, or show who holds it. */
+
 import { assert, printable } from "@caucus/base";
 import {
+  type AnySchema,
   type CliCommand,
   type CommandContext,
   defineCommand,
   type Environment,
   type Exit,
   ExitError,
-  type OptionSchema,
+  type FlagsOf,
   optionName,
   print,
   printLines,
   type Sources,
   shownValue,
 } from "@caucus/cli-base/internal";
-import {
-  accessVariables,
-  CLIENT_SCHEMA,
-  type ClientFlags,
-  clientOf,
-} from "@caucus/cli-base/internal/client";
+import { accessVariables, CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { hasTerminal } from "@caucus/cli-base/internal/process";
 import {
   type Client,
@@ -75,16 +72,9 @@ const ABOUT_COMMAND = [
 
 const NOTICE_AFTER_MS = 1_000;
 
-interface LockFlags extends ClientFlags {
-  readonly ttlMs: number;
-  readonly waitMs: number | undefined;
-  readonly graceMs: number;
-  readonly observe: boolean;
-}
-
 const TIME = { type: "integer", min: 0, unit: "ms", settableBy: "flag" } as const;
 
-const LOCK_SCHEMA: OptionSchema<LockFlags> = {
+const LOCK_SCHEMA = {
   ttlMs: {
     ...TIME,
     ...TTL_RANGE,
@@ -107,9 +97,11 @@ const LOCK_SCHEMA: OptionSchema<LockFlags> = {
     doc: "Takes no part, but prints the holder now and after each change.",
   },
   ...CLIENT_SCHEMA,
-};
+} as const satisfies AnySchema;
 
-export const LOCK_COMMAND: CliCommand = defineCommand<LockFlags>({
+type LockFlags = FlagsOf<typeof LOCK_SCHEMA>;
+
+export const LOCK_COMMAND: CliCommand = defineCommand({
   name: "lock",
   summary: "runs a command while holding a lock",
   about: ["Waits for the lock, runs the command, and releases the lock.", ...ABOUT_COMMAND],
@@ -121,7 +113,7 @@ export const LOCK_COMMAND: CliCommand = defineCommand<LockFlags>({
       : hold(flags, context, { name, value: "", argv }),
 });
 
-export const ELECT_COMMAND: CliCommand = defineCommand<LockFlags>({
+export const ELECT_COMMAND: CliCommand = defineCommand({
   name: "elect",
   otherWords: ["campaign", "election"],
   summary: "runs a command while leading an election, or observes who leads",

@@ -1,9 +1,9 @@
 import { type CliCommand, defineCommandGroup, ExitError, print } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { integerArgument } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";
 
-const OPEN = defineChange<ClientFlags>({
+const OPEN = defineChange({
   name: "session open",
   summary: "opens a session, and prints its id",
   about: ["The session ends after ten minutes without a write."],
@@ -15,7 +15,7 @@ const OPEN = defineChange<ClientFlags>({
   },
 });
 
-const CLOSE = defineChange<ClientFlags>({
+const CLOSE = defineChange({
   name: "session close",
   summary: "closes a session",
   about: ["Its writes are refused from then on. Exits with 8 if the session does not exist."],

@@ -4,20 +4,22 @@
  */
 
 import {
+  type AnySchema,
   type CliCommand,
   type CommandContext,
   defineCommand,
   defineCommandGroup,
   describeSource,
   type ExitName,
+  type FlagsOf,
   jsonText,
-  type OptionSchema,
   type OptionValue,
   optionName,
   type Sources,
   tableText,
 } from "@caucus/cli-base/internal";
 import {
+  checkNodeOptions,
   declaredServices,
   describeService,
   NODE_GROUPS,
@@ -29,17 +31,15 @@ import {
 } from "@caucus/daemon/internal/options";
 import { referencePage } from "./reference-page.ts";
 
-interface ShowFlags extends NodeFlags {
-  readonly json: boolean;
-}
-
-const SHOW_ONLY: OptionSchema<Pick<ShowFlags, "json">> = {
+const SHOW_ONLY = {
   json: { type: "flag", settableBy: "flag", doc: "Prints JSON for programs." },
-};
+} as const satisfies AnySchema;
 
-const SHOW_SCHEMA: OptionSchema<ShowFlags> = { ...NODE_SCHEMA, ...SHOW_ONLY };
+const SHOW_SCHEMA = { ...NODE_SCHEMA, ...SHOW_ONLY } as const satisfies AnySchema;
 
-const SHOW_COMMAND: CliCommand = defineCommand<ShowFlags>({
+type ShowFlags = FlagsOf<typeof SHOW_SCHEMA>;
+
+const SHOW_COMMAND: CliCommand = defineCommand({
   name: "config show",
   summary: "prints every option of a node, its value, and where the value comes from",
   about: [
@@ -48,10 +48,11 @@ const SHOW_COMMAND: CliCommand = defineCommand<ShowFlags>({
   ],
   schema: SHOW_SCHEMA,
   groups: [...NODE_GROUPS, { title: "Output", schema: SHOW_ONLY }],
+  check: checkNodeOptions,
   run: runShow,
 });
 
-const REFERENCE_COMMAND: CliCommand = defineCommand<Record<never, never>>({
+const REFERENCE_COMMAND: CliCommand = defineCommand({
   name: "config reference",
   summary: "prints docs/operating/configuration.md: every option of a node",
   about: ["Prints every option of a node as Markdown, as in docs/operating/configuration.md."],

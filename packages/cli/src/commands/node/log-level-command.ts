@@ -5,14 +5,13 @@ import {
   accessOptions,
   askNodes,
   CLIENT_SCHEMA,
-  type ClientFlags,
   type NodeRequest,
 } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
 
 const ALLOWED = LOG_LEVELS.join(", ");
 
-export const LOG_LEVEL_COMMAND: CliCommand = defineChange<ClientFlags>({
+export const LOG_LEVEL_COMMAND: CliCommand = defineChange({
   name: "node log-level",
   summary: "shows or changes the log level of running nodes",
   about: [

@@ -9,6 +9,7 @@ import {
   type OptionSpec,
   optionName,
   REFUSED_KEYS,
+  rulesText,
 } from "@caucus/cli-base/internal";
 
 const HEAD = `# Configuration of a node
@@ -28,7 +29,7 @@ same flags, prints every value and where it comes from. Paths are relative to th
 expanded. Every file that Caucus parses may be UTF-8, or UTF-16 with a byte order mark. A range is one of integers,
 unless it says "a number".
 
-- \`CAUCUS_LOG\` is short for \`CAUCUS_LOG_LEVEL\`. If neither is set, the default level in \`RUST_LOG\` counts.
+- \`CAUCUS_LOG\` is short for \`CAUCUS_LOG_LEVEL\`.
 - \`CAUCUS_NODE_ID\` is refused, because it could mean the label or the gossip name: use \`CAUCUS_ID\` or
   \`CAUCUS_NODE_NAME\`.
 - An unknown \`CAUCUS_\` variable causes a warning. It stops a command only if it is a near miss, like
@@ -58,8 +59,9 @@ const SHORT_TYPES: Partial<Record<OptionSpec["type"], string>> = {
 export function referencePage(groups: readonly OptionGroup[]): string {
   return [
     HEAD,
-    ...groups.flatMap(({ schema, title }) => [
+    ...groups.flatMap(({ about, schema, title }) => [
       `## ${title}\n`,
+      ...(about === undefined ? [] : [`${about.replace(/(.{100,118}) /g, "$1\n")}\n`]),
       "| key | default | allowed | |",
       "|---|---|---|---|",
       ...Object.entries(schema).map(([field, spec]) => optionRow(field, spec)),
@@ -84,7 +86,7 @@ function optionRow(field: string, spec: OptionSpec): string {
     names.map((name) => `\`${name}\``).join(", "),
     defaultText(spec) ?? "none",
     shortAllowedText(spec),
-    spec.doc + only,
+    [spec.doc, ...rulesText(spec)].join(" ") + only,
   ];
   return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
 }

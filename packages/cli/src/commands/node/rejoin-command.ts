@@ -1,24 +1,21 @@
 /** `caucus rejoin`: lets a node whose disk has lost data return to its cluster. */
+
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
 import {
+  type AnySchema,
   type CliCommand,
   type CommandContext,
   defineCommand,
   deniedDirectory,
   ExitError,
   type ExitName,
-  type OptionSchema,
+  type FlagsOf,
 } from "@caucus/cli-base/internal";
 import { discardData, isDataDirectory } from "@caucus/node";
 
-export interface RejoinFlags {
-  readonly dataDir: string;
-  readonly discardData: boolean;
-}
-
-export const REJOIN_SCHEMA: OptionSchema<RejoinFlags> = {
+export const REJOIN_SCHEMA = {
   dataDir: {
     type: "path",
     placeholder: "DIR",
@@ -30,9 +27,11 @@ export const REJOIN_SCHEMA: OptionSchema<RejoinFlags> = {
     settableBy: "flag",
     doc: "Required: confirms that the log and the data of this node can be removed.",
   },
-};
+} as const satisfies AnySchema;
 
-export const REJOIN_COMMAND: CliCommand = defineCommand<RejoinFlags>({
+export type RejoinFlags = FlagsOf<typeof REJOIN_SCHEMA>;
+
+export const REJOIN_COMMAND: CliCommand = defineCommand({
   name: "rejoin",
   summary: "removes the data of a stopped node, so that it rejoins as a learner",
   about: [

@@ -1,16 +1,9 @@
 import type { InvitationBody } from "@caucus/api";
 import { type CliCommand, jsonText } from "@caucus/cli-base/internal";
-import {
-  accessOptions,
-  askNodes,
-  CLIENT_SCHEMA,
-  type ClientFlags,
-} from "@caucus/cli-base/internal/client";
+import { accessOptions, askNodes, CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
 
-export const INVITE_COMMAND: CliCommand = defineChange<
-  ClientFlags & { readonly ttlMs: number | undefined }
->({
+export const INVITE_COMMAND: CliCommand = defineChange({
   name: "invite",
   summary: "prints a one-time invitation for a new member",
   about: [

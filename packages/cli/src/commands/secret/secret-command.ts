@@ -13,7 +13,7 @@ import {
 import { authorityBundle, authorityPin, createSecret, type SecretRing } from "@caucus/security";
 import { SECRET_STATUS_COMMAND } from "./secret-status-command.ts";
 
-const CREATE_COMMAND: CliCommand = defineCommand<Record<never, never>>({
+const CREATE_COMMAND: CliCommand = defineCommand({
   name: "secret create",
   summary: "prints a new secret for a cluster",
   about: [
@@ -26,7 +26,7 @@ const CREATE_COMMAND: CliCommand = defineCommand<Record<never, never>>({
   },
 });
 
-const AGENT_COMMAND: CliCommand = defineCommand<SecretFlags>({
+const AGENT_COMMAND: CliCommand = defineCommand({
   name: "secret agent",
   summary: "prints the weaker secret for nodes that only gossip",
   about: [
@@ -41,7 +41,7 @@ const AGENT_COMMAND: CliCommand = defineCommand<SecretFlags>({
   },
 });
 
-const CA_COMMAND: CliCommand = defineCommand<SecretFlags & { readonly pin: boolean }>({
+const CA_COMMAND: CliCommand = defineCommand({
   name: "secret ca",
   summary: "prints the CA certificate with which clients verify the nodes",
   about: ["Prints one certificate for each secret, as PEM. They are public. No node is asked."],

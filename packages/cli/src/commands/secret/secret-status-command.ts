@@ -15,7 +15,7 @@ interface Survey {
   readonly silent: { readonly node: string; readonly error: string }[];
 }
 
-export const SECRET_STATUS_COMMAND: CliCommand = defineCommand<ClientFlags>({
+export const SECRET_STATUS_COMMAND: CliCommand = defineCommand({
   name: "secret status",
   summary: "shows which secrets each node has, and which step is safe now",
   about: [

@@ -1,8 +1,9 @@
 /** The commands of `caucus service` that change the registry once. */
+
 import { existsSync } from "node:fs";
 import { CaucusError, printable } from "@caucus/base";
 import { type CliCommand, ExitError } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
 import {
   FLAG,
@@ -13,13 +14,6 @@ import {
   TEXT,
 } from "./instance-flags.ts";
 import { show } from "./service-text.ts";
-
-interface TargetFlags extends ClientFlags {
-  readonly id: string | undefined;
-  readonly node: string | undefined;
-}
-
-type WithReason = { readonly reason: string | undefined };
 
 const TARGET = {
   id: { ...TEXT, defaultText: "NAME", doc: "The id of the instance, which is unique on its node." },
@@ -32,7 +26,7 @@ const TARGET = {
 } as const;
 const REASON = { reason: { ...TEXT, doc: "Why, for the history." } } as const;
 
-const REGISTER = defineChange<TargetFlags & InstanceFlags>({
+const REGISTER = defineChange({
   name: "service register",
   otherWords: ["add", "create"],
   summary: "registers an instance, which stays until it is deregistered",
@@ -66,7 +60,7 @@ function refuseDefinitionFile(name: string, { address, port }: InstanceFlags): v
   );
 }
 
-const DEREGISTER = defineChange<TargetFlags & WithReason>({
+const DEREGISTER = defineChange({
   name: "service deregister",
   otherWords: ["remove", "delete"],
   summary: "removes an instance",
@@ -85,9 +79,7 @@ const DEREGISTER = defineChange<TargetFlags & WithReason>({
   },
 });
 
-const MAINTENANCE = defineChange<
-  TargetFlags & WithReason & Readonly<Record<"end" | "wholeNode", boolean>>
->({
+const MAINTENANCE = defineChange({
   name: "service maintenance",
   otherWords: ["maint", "drain"],
   summary: "takes an instance or a node out of traffic, or puts it back",
@@ -96,14 +88,12 @@ const MAINTENANCE = defineChange<
   schema: {
     ...TARGET,
     wholeNode: { ...FLAG, doc: "In place of NAME: all instances of --node." },
-    end: { ...FLAG, doc: "Ends the maintenance." },
+    end: { ...FLAG, excludes: ["reason"], doc: "Ends the maintenance." },
     ...REASON,
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [service]) {
     const { end, id = service, node, wholeNode } = flags;
-    if (end && flags.reason !== undefined)
-      throw new ExitError("usage", "--reason has no effect with --end");
     const reason = end ? undefined : (flags.reason ?? "");
     const { services } = clientOf(flags);
     const tell = (subject: string, receipt: object): "ok" => {
@@ -128,7 +118,7 @@ const MAINTENANCE = defineChange<
   },
 });
 
-const REMOVE_NODE = defineChange<ClientFlags & WithReason>({
+const REMOVE_NODE = defineChange({
   name: "service remove-node",
   summary: "removes a node from the registry, with its instances",
   about: [

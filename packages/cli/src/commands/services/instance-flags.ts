@@ -1,6 +1,6 @@
 /** The flags that describe an instance. */
 
-import { ExitError, type OptionSchema } from "@caucus/cli-base/internal";
+import { type AnySchema, ExitError, type FlagsOf } from "@caucus/cli-base/internal";
 import type { RegisterOptions } from "@caucus/client";
 
 export const NAME = { name: "NAME", doc: "The name of the service." } as const;
@@ -11,19 +11,7 @@ export const INTEGER = { type: "integer", settableBy: "flag" } as const;
 export const FLAG = { type: "flag", settableBy: "flag" } as const;
 export const TAGS = { type: "text-list", settableBy: "flag" } as const;
 
-export interface InstanceFlags {
-  readonly port: number | undefined;
-  readonly address: string | undefined;
-  readonly tag: readonly string[];
-  readonly meta: readonly string[];
-  readonly weight: number;
-  readonly http: string | undefined;
-  readonly tcp: string | undefined;
-  readonly grpc: string | undefined;
-  readonly intervalMs: number | undefined;
-}
-
-export const INSTANCE_SCHEMA: OptionSchema<InstanceFlags> = {
+export const INSTANCE_SCHEMA = {
   port: { ...INTEGER, max: 65_535, doc: "The port of the instance." },
   address: {
     ...TEXT,
@@ -44,7 +32,9 @@ export const INSTANCE_SCHEMA: OptionSchema<InstanceFlags> = {
     defaultText: "10000 ms",
     doc: "How often those checks run.",
   },
-};
+} as const satisfies AnySchema;
+
+export type InstanceFlags = FlagsOf<typeof INSTANCE_SCHEMA>;
 
 export function instanceOf(
   flags: InstanceFlags,

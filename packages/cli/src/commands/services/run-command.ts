@@ -1,33 +1,43 @@
 /** `caucus service run`: a program that is registered for as long as it lives. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, printable } from "@caucus/base";
-import type { CliCommand, CommandContext, Exit } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import type {
+  AnySchema,
+  CliCommand,
+  CommandContext,
+  Exit,
+  FlagsOf,
+} from "@caucus/cli-base/internal";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { hasTerminal } from "@caucus/cli-base/internal/process";
 import type { Registration } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { reporter } from "../client/until-stopped.ts";
 import { ENDING_SIGNALS, GuardedProgram, OTHER_SIGNALS } from "../locks/guarded-program.ts";
-import {
-  INSTANCE_SCHEMA,
-  INTEGER,
-  type InstanceFlags,
-  instanceOf,
-  NAME,
-  TEXT,
-} from "./instance-flags.ts";
+import { INSTANCE_SCHEMA, INTEGER, instanceOf, NAME, TEXT } from "./instance-flags.ts";
 
 /** For so long at most, a signal is held back until the instance is out of traffic. */
 const LEAVE_MS_MAX = 1_000;
 /** Between SIGTERM and SIGKILL for what the command has left behind after a signal. */
 const GRACE_MS = 2_000;
 
-interface RunFlags extends InstanceFlags, ClientFlags {
-  readonly id: string | undefined;
-  readonly ttlMs: number;
-}
+const RUN_SCHEMA = {
+  id: { ...TEXT, defaultText: "a new one", doc: "The id of the instance." },
+  ...INSTANCE_SCHEMA,
+  ttlMs: {
+    ...INTEGER,
+    min: 1_000,
+    unit: "ms",
+    default: 10_000,
+    doc: "It is critical after so long without a heartbeat.",
+  },
+  ...CLIENT_SCHEMA,
+} as const satisfies AnySchema;
 
-export const RUN_COMMAND: CliCommand = defineChange<RunFlags>({
+type RunFlags = FlagsOf<typeof RUN_SCHEMA>;
+
+export const RUN_COMMAND: CliCommand = defineChange({
   name: "service run",
   summary: "runs a command, which is registered for as long as it lives",
   about: [
@@ -38,18 +48,7 @@ export const RUN_COMMAND: CliCommand = defineChange<RunFlags>({
     NAME,
     { name: "COMMAND", doc: "A program and its arguments, after --.", isRest: true },
   ],
-  schema: {
-    id: { ...TEXT, defaultText: "a new one", doc: "The id of the instance." },
-    ...INSTANCE_SCHEMA,
-    ttlMs: {
-      ...INTEGER,
-      min: 1_000,
-      unit: "ms",
-      default: 10_000,
-      doc: "It is critical after so long without a heartbeat.",
-    },
-    ...CLIENT_SCHEMA,
-  },
+  schema: RUN_SCHEMA,
   run: (flags, context, [name = "", ...argv]) => runRegistered(flags, context, name, argv),
 });
 

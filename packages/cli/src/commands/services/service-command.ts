@@ -1,4 +1,5 @@
 /** `caucus service`, and those of its commands that only read. */
+
 import { CaucusError, printable } from "@caucus/base";
 import {
   type CliCommand,
@@ -7,7 +8,7 @@ import {
   printLines,
   tableText,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ServiceInstance } from "@caucus/client";
 import { untilStopped } from "../client/until-stopped.ts";
 import { CHANGE_COMMANDS } from "./change-commands.ts";
@@ -18,7 +19,7 @@ import { historyText, instanceLine, instancesText, serviceJson, show } from "./s
 const COUNTS = ["passing", "warning", "critical"] as const;
 const COUNT_TITLES = COUNTS.map((status) => status.toUpperCase());
 
-const LIST = defineCommand<ClientFlags & { readonly prefix: string | undefined }>({
+const LIST = defineCommand({
   name: "service list",
   summary: "lists the services, and counts their instances",
   about: ["Lists the services that you may discover, in order of their names."],
@@ -35,13 +36,7 @@ const LIST = defineCommand<ClientFlags & { readonly prefix: string | undefined }
   },
 });
 
-interface ShowFlags extends ClientFlags {
-  readonly available: boolean;
-  readonly tag: readonly string[];
-  readonly history: number;
-}
-
-const SHOW = defineCommand<ShowFlags>({
+const SHOW = defineCommand({
   name: "service show",
   otherWords: ["get", "discover", "history"],
   summary: "shows the instances of a service, and when and why they came, failed and left",
@@ -73,7 +68,7 @@ const SHOW = defineCommand<ShowFlags>({
   },
 });
 
-const NODES = defineCommand<ClientFlags>({
+const NODES = defineCommand({
   name: "service nodes",
   summary: "lists the nodes of the registry",
   about: ["Lists members and agents, with their state and the numbers of their instances."],
@@ -94,7 +89,7 @@ const NODES = defineCommand<ClientFlags>({
   },
 });
 
-const WATCH = defineCommand<ClientFlags>({
+const WATCH = defineCommand({
   name: "service watch",
   summary: "prints the instances, and then each one that changes",
   about: ["Runs until it is stopped. With --json, each line is a service with all its instances."],

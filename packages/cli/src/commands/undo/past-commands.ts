@@ -1,17 +1,19 @@
 /** `caucus kv changes` and `caucus kv diff`: what has happened below a prefix, and what has come of it. */
+
 import { printable } from "@caucus/base";
 import {
+  type AnySchema,
   type CliCommand,
   defineCommand,
   ExitError,
+  type FlagsOf,
   keysText,
   printLines,
   timeText,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { RevisionChanges } from "@caucus/client";
 import {
-  type GivenRevision,
   historyText,
   resolveRevision,
   revisionOption,
@@ -20,13 +22,6 @@ import {
 import { BACKUP_OPTION, withKeySource } from "./backup-option.ts";
 import { type Difference, differences, keyText, transitionText } from "./differences.ts";
 import { clusterSource, noKeyText, type Pages, type Selection } from "./key-source.ts";
-
-interface SpanFlags extends ClientFlags {
-  readonly since: GivenRevision | undefined;
-  readonly until: GivenRevision | undefined;
-  readonly exact: boolean;
-  readonly backup: string | undefined;
-}
 
 const PREFIX = {
   name: "PREFIX",
@@ -43,7 +38,18 @@ function selectionOf(prefix: string, { exact }: SpanFlags): Selection {
 
 type Line = Omit<RevisionChanges, "changes"> & RevisionChanges["changes"][number];
 
-export const CHANGES: CliCommand = defineCommand<SpanFlags>({
+const SPAN_SCHEMA = {
+  since: revisionOption("Lists the changes after this.", "all that are kept"),
+  until: revisionOption("Lists the changes up to this.", "the latest revision"),
+  exact: EXACT,
+  backup: BACKUP_OPTION,
+  ...CLIENT_SCHEMA,
+  timeoutMs: PAGE_TIMEOUT,
+} as const satisfies AnySchema;
+
+type SpanFlags = FlagsOf<typeof SPAN_SCHEMA>;
+
+export const CHANGES: CliCommand = defineCommand({
   name: "kv changes",
   otherWords: ["log", "blame"],
   summary: "lists when the keys of a prefix were changed, and by whom",
@@ -51,14 +57,7 @@ export const CHANGES: CliCommand = defineCommand<SpanFlags>({
     "Each line has the revision, the time, the user, what happened and the key; the oldest comes first. Users are known in a cluster with a secret, and seeing them takes the right cluster:operate. What is not known is shown as -.",
   ],
   positionals: [PREFIX],
-  schema: {
-    since: revisionOption("Lists the changes after this.", "all that are kept"),
-    until: revisionOption("Lists the changes up to this.", "the latest revision"),
-    exact: EXACT,
-    backup: BACKUP_OPTION,
-    ...CLIENT_SCHEMA,
-    timeoutMs: PAGE_TIMEOUT,
-  },
+  schema: SPAN_SCHEMA,
   async run(flags, context, [prefix = ""]) {
     const selection = selectionOf(prefix, flags);
     const options = { backup: flags.backup, client: clientOf(flags), selections: [selection] };
@@ -90,7 +89,7 @@ export const CHANGES: CliCommand = defineCommand<SpanFlags>({
   },
 });
 
-export const DIFF: CliCommand = defineCommand<SpanFlags>({
+export const DIFF: CliCommand = defineCommand({
   name: "kv diff",
   otherWords: ["compare"],
   summary: "compares the keys of a prefix with their past",

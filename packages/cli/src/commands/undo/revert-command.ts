@@ -1,22 +1,25 @@
 /** `caucus kv revert`: plans, shows, asks, and then writes. */
+
 import { CaucusError, printable } from "@caucus/base";
 import {
+  type AnySchema,
   type CliCommand,
   createProgressBar,
   defineCommand,
   ExitError,
   type ExitName,
   exitNameOf,
+  type FlagsOf,
   keysText,
   printLines,
 } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { bytesOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
 import type { Transport } from "@caucus/client";
-import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
+import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { revisionOption } from "../client/given-revision.ts";
 import { BACKUP_OPTION } from "./backup-option.ts";
-import { choosePlan, noPlanError, type PlanFlags, type Planning } from "./choose-plan.ts";
+import { choosePlan, noPlanError, type Planning } from "./choose-plan.ts";
 import { batchesOf, executePlan, unmetSteps } from "./execute-plan.ts";
 import { clusterSource } from "./key-source.ts";
 import {
@@ -32,20 +35,52 @@ import { type Step, stepText, valueOfStep } from "./revert-steps.ts";
 /** More lines would push the question's context off the screen. */
 const SHOWN_WRITES_MAX = 40;
 
-interface RevertFlags extends ClientFlags, FenceFlags, PlanFlags {
-  readonly all: boolean;
-  readonly exact: boolean;
-  readonly controllersStopped: boolean;
-  readonly dryRun: boolean;
-  readonly yes: boolean;
-  readonly planDir: string | undefined;
-}
-
 interface Run extends Planning {
   readonly flags: RevertFlags;
 }
 
-export const REVERT: CliCommand = defineCommand<RevertFlags>({
+const REVERT_SCHEMA = {
+  to: revisionOption("The past to go back to.", "the last revision of --backup", "revision"),
+  backup: BACKUP_OPTION,
+  otherCluster: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Takes a backup of another cluster, such as the one that this one was restored from.",
+  },
+  all: { type: "flag", settableBy: "flag", doc: "Reverts all keys, instead of a PREFIX." },
+  exact: { type: "flag", settableBy: "flag", doc: "Reverts only the key PREFIX itself." },
+  resume: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Finishes the plan of an interrupted revert of these keys, instead of --to and --backup. Without a PREFIX, it lists the plans.",
+  },
+  controllersStopped: CONTROLLERS_STOPPED_OPTION,
+  oneByOne: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Writes each key in a revision of its own, which Kubernetes needs. Keys below /registry/ get that anyway.",
+  },
+  dryRun: { type: "flag", settableBy: "flag", doc: "Prints every step, and writes nothing." },
+  yes: { type: "flag", settableBy: "flag", doc: "Does not ask." },
+  planDir: {
+    type: "path",
+    settableBy: "flag",
+    placeholder: "DIR",
+    defaultText: "~/.local/state/caucus",
+    doc: "Where the plan, which holds the old values, is kept until it is done.",
+  },
+  ...FENCE_SCHEMA,
+  ...CLIENT_SCHEMA,
+  json: { type: "flag", doc: "Prints every step as one object per line." },
+  timeoutMs: {
+    ...CLIENT_SCHEMA.timeoutMs,
+    doc: "How long to wait for each page and each transaction.",
+  },
+} as const satisfies AnySchema;
+
+type RevertFlags = FlagsOf<typeof REVERT_SCHEMA>;
+
+export const REVERT: CliCommand = defineCommand({
   name: "kv revert",
   otherWords: ["undo", "rollback"],
   summary: "makes the keys of a prefix equal to their past",
@@ -63,44 +98,7 @@ export const REVERT: CliCommand = defineCommand<RevertFlags>({
       isRest: true,
     },
   ],
-  schema: {
-    to: revisionOption("The past to go back to.", "the last revision of --backup", "revision"),
-    backup: BACKUP_OPTION,
-    otherCluster: {
-      type: "flag",
-      settableBy: "flag",
-      doc: "Takes a backup of another cluster, such as the one that this one was restored from.",
-    },
-    all: { type: "flag", settableBy: "flag", doc: "Reverts all keys, instead of a PREFIX." },
-    exact: { type: "flag", settableBy: "flag", doc: "Reverts only the key PREFIX itself." },
-    resume: {
-      type: "flag",
-      settableBy: "flag",
-      doc: "Finishes the plan of an interrupted revert of these keys, instead of --to and --backup. Without a PREFIX, it lists the plans.",
-    },
-    controllersStopped: CONTROLLERS_STOPPED_OPTION,
-    oneByOne: {
-      type: "flag",
-      settableBy: "flag",
-      doc: "Writes each key in a revision of its own, which Kubernetes needs. Keys below /registry/ get that anyway.",
-    },
-    dryRun: { type: "flag", settableBy: "flag", doc: "Prints every step, and writes nothing." },
-    yes: { type: "flag", settableBy: "flag", doc: "Does not ask." },
-    planDir: {
-      type: "path",
-      settableBy: "flag",
-      placeholder: "DIR",
-      defaultText: "~/.local/state/caucus",
-      doc: "Where the plan, which holds the old values, is kept until it is done.",
-    },
-    ...FENCE_SCHEMA,
-    ...CLIENT_SCHEMA,
-    json: { type: "flag", doc: "Prints every step as one object per line." },
-    timeoutMs: {
-      ...CLIENT_SCHEMA.timeoutMs,
-      doc: "How long to wait for each page and each transaction.",
-    },
-  },
+  schema: REVERT_SCHEMA,
   async run(flags, context, prefixes) {
     if (flags.resume && !flags.all && prefixes.length === 0)
       throw await noPlanError(planDirectory(flags.planDir, context.environment));

@@ -1,3 +1,4 @@
+/** The WebSocket `/api/cluster/events`, which tells each client only of the nodes that it may read. */
 import { type ClusterEventBody, eventsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { type AclRights, mayReadGossiper } from "@caucus/registry/internal";

@@ -1,28 +1,35 @@
 import type { NumberOptions } from "@caucus/base";
 
-/** How long a leader waits before it changes the membership of its cluster, all in ms. */
+/** How long a leader waits before it changes the membership of its cluster, all in ms. {@link AUTOPILOT_OPTIONS} describes each. */
 export interface AutopilotConfig {
-  /**
-   * How long the holder of a label must be silent before a node with another key may take the label
-   * over. Default 10,000.
-   */
   readonly replaceAfterMs: number;
-  /**
-   * A voter that neither gossip nor Raft has heard from for this long is replaced by a spare
-   * learner. Default 300,000.
-   */
   readonly deadVoterAfterMs: number;
-  /** How long the voters must be unchanged before autopilot changes them. Default 10,000. */
   readonly settleMs: number;
 }
 
 const DAY_MS = 86_400_000;
 
-/** Default and range of each number. */
+/** Default, range and help of each number. Each is a flag of `caucus node`. */
 export const AUTOPILOT_OPTIONS: NumberOptions<AutopilotConfig> = {
-  replaceAfterMs: { default: 10_000, max: DAY_MS, unit: "ms" },
-  deadVoterAfterMs: { default: 300_000, max: 30 * DAY_MS, unit: "ms" },
-  settleMs: { default: 10_000, min: 0, max: 3_600_000, unit: "ms" },
+  replaceAfterMs: {
+    default: 10_000,
+    max: DAY_MS,
+    unit: "ms",
+    doc: "How long the leader must not have heard from a member before a node with an empty disk can take over its label.",
+  },
+  deadVoterAfterMs: {
+    default: 300_000,
+    max: 30 * DAY_MS,
+    unit: "ms",
+    doc: "With automatic membership: how long a voter must be silent, in gossip and in Raft, before a spare learner replaces it.",
+  },
+  settleMs: {
+    default: 10_000,
+    min: 0,
+    max: 3_600_000,
+    unit: "ms",
+    doc: "With automatic membership: the minimum time between two changes of the voters.",
+  },
 };
 
 export interface AutopilotLimits extends AutopilotConfig {
