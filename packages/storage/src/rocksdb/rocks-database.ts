@@ -21,7 +21,7 @@ import {
   type RocksBinding,
 } from "./binding.ts";
 import { LOG_BUFFER_BYTES_MAX } from "./memtable-filler.ts";
-import { NOT_UTF8, plain, RocksIterator, textScanOf } from "./rocks-iterators.ts";
+import { NOT_UTF8, plain, RocksIterator, rowsOf, textRowsOf } from "./rocks-iterators.ts";
 
 /** The index of each file stays in memory, with an entry for each block. The default is 4 KiB. */
 const BLOCK_BYTES: number = 16 * 1024;
@@ -152,7 +152,7 @@ export class RocksDatabase implements Database {
     fillsCache = false,
   ): RowIterator {
     const context = this.#iterator(column, from, to, pageBytes, "buffer", fillsCache);
-    return new RocksIterator(this.#binding, context, () => this.#isClosed);
+    return new RocksIterator(this.#binding, context, () => this.#isClosed, rowsOf);
   }
 
   textScans(
@@ -163,7 +163,7 @@ export class RocksDatabase implements Database {
     const sequence = binding.db_get_latest_sequence(database);
     return (from, to, pageBytes) => {
       const context = this.#iterator(column, from, to, pageBytes, "utf8", true);
-      const scan = textScanOf(binding, context);
+      const scan = new RocksIterator(binding, context, () => this.#isClosed, textRowsOf);
       if (binding.db_get_latest_sequence(database) === sequence) return scan;
       scan.close();
       return undefined;
