@@ -15,6 +15,7 @@ export {
   READER_YOUNG_GENERATION_MB,
   setMemory,
 } from "./memory-sizes.ts";
+export { partitionPoint } from "./partition-point.ts";
 export { terminalText } from "./printable.ts";
 export { Semaphore } from "./semaphore.ts";
 export { TickBudget } from "./tick-budget.ts";

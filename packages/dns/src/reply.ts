@@ -1,5 +1,6 @@
 /** Writes an answer. Only owners are compressed: Go refuses a compressed target of SRV. */
 
+import { partitionPoint } from "@caucus/base/internal";
 import type { DnsRecord } from "./dns-record.ts";
 import { CODES, type Code, HEADER_BYTES, type Query } from "./query.ts";
 import { DATA_AT } from "./records.ts";
@@ -98,18 +99,9 @@ function fitting(all: readonly DnsRecord[], room: number, clientRank: () => numb
     return taken;
   };
   const whole = from(0);
-  return whole.length === all.length ? whole : from(placeOf(all, clientRank()));
-}
-
-/** That of the first record with at least this rank. */
-function placeOf(records: readonly DnsRecord[], rank: number): number {
-  let [low, high] = [0, records.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((records[middle] as DnsRecord).rank < rank) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  if (whole.length === all.length) return whole;
+  const start = clientRank();
+  return from(partitionPoint(all, ({ rank }) => rank < start));
 }
 
 function shuffled(records: DnsRecord[]): DnsRecord[] {

@@ -1,4 +1,5 @@
 import { compareTexts } from "@caucus/base";
+import { partitionPoint } from "@caucus/base/internal";
 import {
   foldCase,
   type Instance,
@@ -75,13 +76,7 @@ export function inOrder(a: Instance, b: Instance): number {
 
 /** That of the first one that does not come before the instance. */
 function placeOf(ordered: readonly Instance[], instance: Instance): number {
-  let [low, high] = [0, ordered.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (inOrder(ordered[middle] as Instance, instance) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(ordered, (each) => inOrder(each, instance) < 0);
 }
 
 function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value | undefined): void {

@@ -1,6 +1,7 @@
 /** One client's read of the registry, in turns that leave the event loop to others. */
 import { SERVICES_NAMED_MAX } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
+import { partitionPoint } from "@caucus/base/internal";
 import type { TimeSlices } from "@caucus/node";
 import { foldCase, type Registry, type RegistryUser, type ServiceEntry } from "@caucus/registry";
 import type { RequestContext } from "@caucus/server/internal";
@@ -117,13 +118,8 @@ export function* from<Item>(
   items: readonly Item[],
   isReached: (item: Item) => boolean,
 ): Generator<Item, void> {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (isReached(items[middle] as Item)) high = middle;
-    else low = middle + 1;
-  }
-  for (; low < items.length; low++) yield items[low] as Item;
+  const first = partitionPoint(items, (item) => !isReached(item));
+  for (let at = first; at < items.length; at++) yield items[at] as Item;
 }
 
 /** In lower case and in order. */

@@ -5,7 +5,7 @@
  */
 
 import { DecodeError, latin1 } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
+import { MEMORY, partitionPoint } from "@caucus/base/internal";
 import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
@@ -127,12 +127,6 @@ export class EventIndex {
 
   /** The place of the first segment that ends after `place`. */
   #placeOf(place: EventPlace): number {
-    let [low, high] = [0, this.#segments.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (comparePlaces((this.#segments[middle] as EventSegment).to, place) <= 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#segments, ({ to }) => comparePlaces(to, place) <= 0);
   }
 }
