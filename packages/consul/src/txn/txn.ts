@@ -57,9 +57,8 @@ export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void 
     if (readable !== undefined) setFiltered(call.reply);
     const kept = operations.filter((each) => shareOf(each, readable) !== "none");
     const { meta, outcomes } = await run(call, context, { ...txn, operations: kept });
-    const paired = operations.map(
-      (each) => [each, outcomes[kept.indexOf(each)] ?? LEFT_OUT] as const,
-    );
+    const outcomeOf = new Map(kept.map((each, at) => [each, outcomes[at]]));
+    const paired = operations.map((each) => [each, outcomeOf.get(each) ?? LEFT_OUT] as const);
     const reasons = paired.map(
       ([each, { entries, failure }]) => failure && whyFailed(each, failure, entries[0]),
     );
