@@ -26,7 +26,6 @@ export {
   readConsulHead,
   readConsulSession,
   type SessionLease,
-  type SessionPage,
   sessionsAfter,
 } from "./core/consul/session-records.ts";
 export { EventIndex, type FoundEvents } from "./core/history/event-index.ts";
@@ -72,22 +71,19 @@ export {
   subjectsOfLease,
   subjectsOfRights,
 } from "./core/subjects.ts";
-export { keyProblem } from "./core/validate-fields.ts";
+export { keyProblem, leaseIdProblem } from "./core/validate-fields.ts";
 export {
   AUTH_RECORDS_MAX,
-  type ChangeAuthRecords,
   ETCD_USERS,
   type StoredPassword,
 } from "./model/auth-command.ts";
 export type { Placement } from "./model/command.ts";
 export {
-  ACL_LEVELS,
   ACL_LIMITS,
   ACL_RESOURCES,
   type AclAccess,
   type AclLevel,
   type AclRecord,
-  type AclResource,
   type AclRule,
   type AclType,
   ANONYMOUS,
@@ -105,7 +101,6 @@ export {
   type ConsulTxn,
   type ConsulTxnResult,
   type ConsulVerb,
-  consulFields,
   hasOnly,
   isSessionId,
   leaseOfSession,
@@ -114,8 +109,7 @@ export {
   type RestrictedTxn,
 } from "./model/consul-command.ts";
 export { eventsKey, isDataKey, isLargeValueKey } from "./model/key-layout.ts";
-export { commonPart, covers, isInside, partsWithin, rangeReaching } from "./model/key-range.ts";
-export type { ConsulFields } from "./model/record.ts";
+export { commonPart, covers, isInside, partsWithin } from "./model/key-range.ts";
 export { MEMBER_OWNER, spellingOf } from "./model/registry-record.ts";
 export type { GrantVerb } from "./model/rights.ts";
 export type { Tally } from "./model/state-store.ts";

@@ -23,9 +23,7 @@ export {
   type UsageRow,
 } from "./api/load-reports.ts";
 export type {
-  ConsulReads,
   ConsulSessionListing,
-  ConsulSessionQuery,
   ListedConsulSession,
 } from "./api/member/consul-reads.ts";
 export type { MemberApi, MemberCaller, MemberStore } from "./api/member/member-api.ts";

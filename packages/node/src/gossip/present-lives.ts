@@ -34,7 +34,7 @@ function latestBy(
   return [...new Map(states.map((state) => [textOf(state), state])).values()];
 }
 
-function addressOf({ id }: ReadonlyNodeState): string {
+export function addressOf({ id }: Pick<ReadonlyNodeState, "id">): string {
   return formatSocketAddress(id.gossipAdvertiseAddress);
 }
 

@@ -1,13 +1,8 @@
 import type { Logger } from "@caucus/base";
-import {
-  type Chitchat,
-  chitchatIdKey,
-  formatSocketAddress,
-  type ReadonlyNodeState,
-} from "@caucus/chitchat";
+import { type Chitchat, chitchatIdKey, type ReadonlyNodeState } from "@caucus/chitchat";
 import type { SeedCluster } from "../api/gossip-service.ts";
 import { advertisedSeeds, readSeedAdvertisement, SERVES_KEY } from "./advertisement.ts";
-import { presentLives } from "./present-lives.ts";
+import { addressOf, presentLives } from "./present-lives.ts";
 import { areLinked, clustersOf, decideSeedCluster, isMute, type SeedPeer } from "./seed-rules.ts";
 
 /** Maximum number of foreign clusters about which a node warns, once for each. */
@@ -147,10 +142,6 @@ export class SeedWatch {
       );
     }
   }
-}
-
-function addressOf({ id }: Pick<ReadonlyNodeState, "id">): string {
-  return formatSocketAddress(id.gossipAdvertiseAddress);
 }
 
 function peerOf(state: Pick<ReadonlyNodeState, "get" | "id">, isLive: boolean): SeedPeer {

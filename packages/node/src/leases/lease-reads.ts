@@ -3,19 +3,18 @@ import { CaucusError } from "@caucus/base";
 import {
   currentRevision,
   keysOfLease,
-  LEASE_ID_MAX,
   leaseEndedBy,
   listLeases,
   readLease,
   type StateReader,
 } from "@caucus/kv";
+import { leaseIdProblem } from "@caucus/kv/internal";
 import type { LeaseKeys, LeaseListing, LeaseReading } from "../api/lease-service.ts";
 
 /** @throws CaucusError `invalid_argument` */
 export function checkLease(lease: bigint, min = 1n): void {
-  if (lease >= min && lease <= LEASE_ID_MAX) return;
-  const message = `lease must be an integer from ${min} to 2^64 - 1, not ${lease}`;
-  throw new CaucusError("invalid_argument", message);
+  const problem = leaseIdProblem(lease, min);
+  if (problem !== undefined) throw new CaucusError("invalid_argument", problem);
 }
 
 export function unknownLease(lease: bigint): CaucusError {
