@@ -7,7 +7,6 @@ export { CallError, unaryCall } from "./driver/unary-call.ts";
 export { ERRORS, refusalOfConnection } from "./wire/frames.ts";
 export { encodeHeaders, type Headers } from "./wire/hpack.ts";
 export {
-  type CallStatus,
   requestHead,
   STATUS_CODES,
   statusIn,

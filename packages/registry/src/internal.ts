@@ -6,7 +6,7 @@ export { nodeProblem } from "@caucus/kv/registry";
 export { isImplicit, isOfMember } from "./core/announced.ts";
 export { nodeNameOf } from "./core/definitions.ts";
 export { aclIn, mayReadGossiper, probingNodeOf } from "./core/grants.ts";
-export { type AgentFacts, factsOf, metaOfFacts } from "./core/presence/fleet-agents.ts";
+export { factsOf, metaOfFacts } from "./core/presence/fleet-agents.ts";
 export { FLEET_RENEW_EVERY_MS } from "./core/presence/presences.ts";
 export { entriesOfName, registeredName } from "./core/servers-alias.ts";
 export type { AttachedCheck } from "./driver/attached-checks.ts";
