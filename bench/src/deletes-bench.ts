@@ -1,7 +1,6 @@
 /** What it costs to delete the most keys that one revision allows, as a range and with their lease. */
 import { withCluster } from "@caucus/cli/testing";
 import { DELETED_KEYS_MAX, KEY_BYTES_MAX, LEASE_KEYS_MAX, RANGE_KEY_BYTES_MAX } from "@caucus/kv";
-import type { BenchRow } from "./bench-row.ts";
 import { type Deletion, measureDeletion } from "./large-deletion.ts";
 import { printTable } from "./print-table.ts";
 
@@ -14,7 +13,7 @@ const DELETIONS: readonly Deletion[] = [
   [10, 50_000, 20, 100],
 ];
 
-export async function benchDeletes(): Promise<readonly BenchRow[]> {
+export async function benchDeletes(): Promise<void> {
   const rows: (string | number)[][] = [];
   for (const deletion of DELETIONS) {
     await withCluster({ ports: "shared" }, async (cluster) => {
@@ -31,5 +30,4 @@ export async function benchDeletes(): Promise<readonly BenchRow[]> {
   const heads = ["leases", "keys of each, or of the range", "key B", "value B", "writes pause s"];
   const slowest = ["slowest /livez ms", "renewal ms", "list ms"];
   printTable([...heads, ...slowest, "terms, leases lost", "peak MB before, after"], rows);
-  return [];
 }

@@ -10,7 +10,6 @@
  */
 import { assert } from "@caucus/base";
 import { VirtualCluster } from "@caucus/chitchat/testing";
-import type { BenchRow } from "./bench-row.ts";
 import { medianAndRange } from "./gossip-statistics.ts";
 import { printTable } from "./print-table.ts";
 
@@ -36,7 +35,7 @@ const WATCHER = 1;
 const LIFE_MS = 30_000;
 const SHORT_PRIOR = { initialIntervalMs: INTERVAL_MS };
 
-export async function benchGossipClusters(): Promise<readonly BenchRow[]> {
+export async function benchGossipClusters(): Promise<void> {
   const rows: string[][] = [];
   for (const [size, rust] of SIZES) {
     const convergence: number[] = [];
@@ -76,7 +75,6 @@ export async function benchGossipClusters(): Promise<readonly BenchRow[]> {
   }
   printTable(HEADER, rows);
   await benchLoss();
-  return [];
 }
 
 const HEADER: readonly string[] = [

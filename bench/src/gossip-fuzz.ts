@@ -6,13 +6,12 @@ import { assert, createSeededRng } from "@caucus/base";
 import { CHITCHAT_DEFAULTS, GossipNode, zstd } from "@caucus/chitchat";
 import { exchange, fuzzDatagrams } from "@caucus/chitchat/testing";
 import { decodeMessage } from "@caucus/chitchat/wire";
-import type { BenchRow } from "./bench-row.ts";
 import { printTable } from "./print-table.ts";
 
 const DECODED = 1_000_000;
 const HANDLED = 100_000;
 
-export async function benchGossipFuzz(): Promise<readonly BenchRow[]> {
+export async function benchGossipFuzz(): Promise<void> {
   const datagrams = realDatagrams();
   const nowMs = (): number => performance.now();
   const rss = process.memoryUsage().rss;
@@ -58,7 +57,6 @@ export async function benchGossipFuzz(): Promise<readonly BenchRow[]> {
   console.log(
     `\nmemory grew by ${grown.toFixed(0)} MB; nodes known at the end: ${node.cluster.size}`,
   );
-  return [];
 }
 
 function nodeOf(nodeId: string, port: number): GossipNode {

@@ -4,14 +4,13 @@
  * cluster has more nodes than fit into a digest.
  */
 import { VirtualCluster } from "@caucus/chitchat/testing";
-import type { BenchRow } from "./bench-row.ts";
 import { printTable } from "./print-table.ts";
 
 const INTERVAL_MS = 300;
 const ROUNDS_MAX = 12;
 const SIZES: readonly number[] = [100, 250, 500, 1_000, 1_300];
 
-export async function benchGossipThousand(): Promise<readonly BenchRow[]> {
+export async function benchGossipThousand(): Promise<void> {
   const rows: string[][] = [];
   for (const size of SIZES) rows.push(await measure(size));
   printTable(
@@ -26,7 +25,6 @@ export async function benchGossipThousand(): Promise<readonly BenchRow[]> {
     ],
     rows,
   );
-  return [];
 }
 
 async function measure(size: number): Promise<string[]> {

@@ -5,28 +5,17 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
-import { connect as connectTls } from "node:tls";
 import { type Address, assert, parseAddress } from "@caucus/base";
-
-export interface HttpTarget extends Address {
-  /** If present, connections use TLS, and trust this CA. */
-  readonly ca?: string | undefined;
-  readonly token?: string | undefined;
-}
 
 export interface HttpLoad {
   /** Connection `n` talks to target `n mod length`. */
-  readonly targets: readonly HttpTarget[];
+  readonly targets: readonly Address[];
   readonly connections: number;
   readonly durationMs: number;
-  /** The most requests per second, of all connections together. Default: no limit. */
-  readonly perSecondMax?: number;
   /** The same connections first run for this long unmeasured, so that opening them costs nothing. */
   readonly warmUpMs?: number;
   /** Called when the measured time begins. */
   readonly began?: (() => void) | undefined;
-  /** Takes each answer other than a 200, with its head. Default: such an answer ends the run. */
-  readonly refused?: (answer: string) => void;
   /** The next request of a connection; undefined ends the connection early. */
   readonly request: (connection: number, count: number) => HttpRequest | undefined;
 }
@@ -36,8 +25,6 @@ export interface HttpRequest {
   readonly path: string;
   /** JSON text. */
   readonly body?: string;
-  /** Default: that of the target. */
-  readonly token?: string | undefined;
 }
 
 export interface LoadResult {
@@ -59,17 +46,20 @@ export function targetOf({ apiAddress }: { readonly apiAddress: string }): Addre
 
 const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Runs for `durationMs`. Then it waits for the last answers, and that time counts too. */
+/**
+ * Runs for `durationMs`. Then it waits for the last answers, and that time counts too. Any answer
+ * other than a 200 ends the run.
+ */
 export async function runHttpLoad(load: HttpLoad): Promise<LoadResult> {
   const latenciesMs: number[] = [];
   const sockets = await Promise.all(
     Array.from({ length: load.connections }, (_, connection) => open(targetAt(load, connection))),
   );
   const run = (durationMs: number, latencies: number[]): Promise<unknown> => {
-    const [timed, endMs] = [{ ...load, durationMs }, performance.now() + durationMs];
+    const endMs = performance.now() + durationMs;
     return Promise.all(
       sockets.map((socket, connection) =>
-        runConnection(timed, socket, connection, endMs, latencies),
+        runConnection(load, socket, connection, endMs, latencies),
       ),
     );
   };
@@ -102,13 +92,13 @@ export function resultOf(latenciesMs: number[], beganMs: number): LoadResult {
   };
 }
 
-function targetAt({ targets }: HttpLoad, connection: number): HttpTarget {
-  return targets[connection % targets.length] as HttpTarget;
+function targetAt({ targets }: HttpLoad, connection: number): Address {
+  return targets[connection % targets.length] as Address;
 }
 
-export async function open(target: HttpTarget): Promise<Socket> {
-  const socket = target.ca === undefined ? connect(target) : connectTls(target);
-  await once(socket, target.ca === undefined ? "connect" : "secureConnect");
+export async function open(target: Address): Promise<Socket> {
+  const socket = connect(target);
+  await once(socket, "connect");
   return socket.setNoDelay();
 }
 
@@ -124,16 +114,8 @@ function runConnection(
     let received = Buffer.alloc(0);
     let count = 0;
     let sentMs = 0;
-    const dueMs = (): number =>
-      endMs -
-      load.durationMs +
-      ((count * load.connections + connection) * 1_000) / (load.perSecondMax ?? Infinity);
     const send = (): void => {
       sentMs = performance.now();
-      if (sentMs < dueMs()) {
-        setTimeout(send, dueMs() - sentMs);
-        return;
-      }
       const request = sentMs < endMs ? load.request(connection, count++) : undefined;
       if (request === undefined) {
         socket.removeAllListeners("data");
@@ -149,7 +131,6 @@ function runConnection(
       if (received.length > ANSWER_BYTES_MAX) reject(new Error("an answer above 4 MiB"));
       if (length === undefined || received.length < length) return;
       if (received.subarray(0, 16).includes(" 200 ")) latenciesMs.push(performance.now() - sentMs);
-      else if (load.refused !== undefined) load.refused(received.toString("utf8", 0, length));
       else {
         reject(new Error(`answered ${received.toString("utf8", 0, 500)}`));
         socket.destroy();
@@ -162,10 +143,9 @@ function runConnection(
   });
 }
 
-export function writeRequest(socket: Socket, target: HttpTarget, request: HttpRequest): void {
-  const { method, path, body, token = target.token } = request;
-  const bearer = token === undefined ? "" : `authorization: Bearer ${token}\r\n`;
-  const head = `${method} ${path} HTTP/1.1\r\nhost: ${target.host}:${target.port}\r\n${bearer}`;
+export function writeRequest(socket: Socket, target: Address, request: HttpRequest): void {
+  const { method, path, body } = request;
+  const head = `${method} ${path} HTTP/1.1\r\nhost: ${target.host}:${target.port}\r\n`;
   if (body === undefined) {
     socket.write(`${head}\r\n`);
   } else {

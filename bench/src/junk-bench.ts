@@ -13,7 +13,6 @@ import {
 import { encodeCommand } from "@caucus/kv";
 import { GrpcNodeCalls } from "@caucus/rpc";
 import { JunkCaller } from "@caucus/rpc/testing";
-import type { BenchRow } from "./bench-row.ts";
 
 const MESSAGES = 100_000;
 const CALLERS = 4;
@@ -24,7 +23,7 @@ const WRITE: Uint8Array = encodeCommand({
   value: new TextEncoder().encode("junk"),
 });
 
-export async function benchJunk(messages: number = MESSAGES): Promise<readonly BenchRow[]> {
+export async function benchJunk(messages: number = MESSAGES): Promise<void> {
   const cluster = await ProcessCluster.start({ ports: "shared", flags: ["--log-level", "warn"] });
   try {
     const before = await clusterView(await cluster.leader());
@@ -46,7 +45,6 @@ export async function benchJunk(messages: number = MESSAGES): Promise<readonly B
     await cluster.ready();
     console.log(`${sent()} calls and messages: all nodes live and start again;`);
     console.log(`terms ${before.term} to ${after.term}`);
-    return [];
   } finally {
     await cluster.stop();
   }

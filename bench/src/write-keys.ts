@@ -3,23 +3,17 @@ import { type HttpRequest, runHttpLoad } from "./http-load.ts";
 
 export const KEYS_PER_REQUEST = 500;
 
-const listedKey = (number: number): string => `listed-${String(number).padStart(6, "0")}`;
-
-/**
- * Writes `count` keys, a multiple of 500, over four connections: by default `listed-000000`,
- * `listed-000001` and so on. Returns the keys per second.
- */
+/** Writes `count` keys, a multiple of 500, over four connections. */
 export async function writeKeys(
   target: Address,
   count: number,
-  keyOf: (number: number) => string = listedKey,
-): Promise<number> {
+  keyOf: (number: number) => string,
+): Promise<void> {
   let next = 0;
-  const { perSecond } = await runHttpLoad({
+  await runHttpLoad({
     ...{ targets: [target], connections: 4, durationMs: Number.POSITIVE_INFINITY },
     request: () => (next < count ? batchOf(KEYS_PER_REQUEST, () => keyOf(next++)) : undefined),
   });
-  return perSecond * KEYS_PER_REQUEST;
 }
 
 function batchOf(length: number, nextKey: () => string): HttpRequest {

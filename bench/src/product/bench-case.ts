@@ -7,8 +7,6 @@ export interface BenchCase {
   readonly connections: number;
   readonly at: "leader" | "all nodes";
   readonly valueBytes: number;
-  /** Each request picks one of this many keys at random. Default 1,000. */
-  readonly keys?: number;
 }
 
 const OPERATIONS = ["write", "linearizable read", "local read", "9 reads, 1 write"] as const;

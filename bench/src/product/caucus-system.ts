@@ -1,8 +1,7 @@
-/** Caucus as a system to measure: this build or another, plain or secured. */
+/** Caucus as a system to measure: this build or another. */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { freePorts } from "@caucus/base/testing";
 import {
@@ -11,13 +10,12 @@ import {
   ProcessCluster,
   type ProcessClusterOptions,
 } from "@caucus/cli/testing";
-import { createSecret } from "@caucus/security";
 import { targetOf } from "../http-load.ts";
 import { commandMs } from "../timed-command.ts";
 import { batchWrite } from "../write-keys.ts";
 import type { Requests, System } from "./system.ts";
 
-export const CAUCUS_REQUESTS: Requests = {
+const CAUCUS_REQUESTS: Requests = {
   write: (key, value) => ({
     method: "POST",
     path: "/api/write",
@@ -56,22 +54,7 @@ export async function startCaucus(
   return startCaucusWith(name, { ...build, formedBy }, ports);
 }
 
-/** With mutual TLS, sealed gossip, HTTPS and an audit log. Each request shows a token. */
-export async function startSecuredCaucus(name: string): Promise<System> {
-  const logs = await mkdtemp(join(tmpdir(), "caucus-audit-"));
-  const system = await startCaucusWith(name, {
-    secret: createSecret(),
-    formedBy: (addresses, place) => [
-      "--join",
-      addresses.join(),
-      "--audit-file",
-      join(logs, `${place}.log`),
-    ],
-  });
-  return { ...system, stop: () => system.stop().then(() => rm(logs, { recursive: true })) };
-}
-
-export async function startCaucusWith(
+async function startCaucusWith(
   name: string,
   options: ProcessClusterOptions,
   etcdPorts: readonly number[] = [],
@@ -86,20 +69,12 @@ export async function startCaucusWith(
   await Promise.all(cluster.nodes.map(completeReserve));
   const leader = await cluster.leader();
   const nodes = [leader, ...cluster.nodes.filter((node) => node !== leader)];
-  const created =
-    leader.tls &&
-    (await ask(leader, "/api/auth/tokens", { json: { name: "bench", roles: ["writer"] } }));
-  const access = {
-    ca: leader.tls?.ca,
-    token: (created?.body as { token: string } | undefined)?.token,
-  };
   return {
     name,
     startMs,
     requests: CAUCUS_REQUESTS,
     nodes: nodes.map((node) => ({
       ...targetOf(node),
-      ...access,
       get pid(): number {
         return node.pid;
       },

@@ -10,7 +10,6 @@ import { type CountsTable, countBuild, printCounts } from "../counts/counts-benc
 import { benchHeavy } from "../everyday/heavy-bench.ts";
 import { benchLists, FIRST_ROWS } from "../everyday/lists-bench.ts";
 import { benchRest } from "../everyday/rest-bench.ts";
-import { startBare } from "./bare-system.ts";
 import { ownName, startCaucus } from "./caucus-system.ts";
 import { startEtcd } from "./etcd-system.ts";
 import { htmlPage } from "./html-page.ts";
@@ -37,19 +36,11 @@ export async function benchProduct(args: readonly string[]): Promise<void> {
   await compareSystems(options, start, [{ name }]);
 }
 
-export async function startEtcdIfInstalled(): Promise<readonly System[]> {
+async function startEtcdIfInstalled(): Promise<readonly System[]> {
   const version = await etcdVersion();
   if (version !== undefined) return [await startEtcd(`etcd ${version}`)];
   console.log("- etcd: not installed, so it is left out");
   return [];
-}
-
-/** `npm run bench -- floor`: how much of a request is HTTP, which no change to Caucus can save. */
-export function benchFloor(args: readonly string[]): Promise<void> {
-  return compareSystems(readProductOptions(args), async () => [
-    await startCaucus("caucus"),
-    await startBare("bare Fastify, no storage", false),
-  ]);
 }
 
 export async function benchCommit(args: readonly string[]): Promise<void> {
@@ -74,10 +65,10 @@ export async function benchCommit(args: readonly string[]): Promise<void> {
 }
 
 /** The counts of the `counted` builds follow the table, unless `--rows` has selected some rows. */
-export async function compareSystems(
+async function compareSystems(
   options: ProductOptions,
   start: () => Promise<System[]>,
-  counted: readonly { name: string; checkout?: string | undefined }[] = [],
+  counted: readonly { name: string; checkout?: string | undefined }[],
 ): Promise<void> {
   const facts = surroundings(options.rounds);
   for (const [name, text] of facts) console.log(`- ${name}: ${text}`);

@@ -104,10 +104,10 @@ export async function prepare(
  * here too, because V8 shrinks the young generation of a process that is idle for long, and one
  * connection hardly makes it grow again: such a node collects five times as often.
  */
-export async function warmUp(
+async function warmUp(
   systems: readonly System[],
   operation: BenchCase["operation"],
-  requests: number = WARM_UP_REQUESTS,
+  requests: number,
   connections = 64,
 ): Promise<void> {
   const warming = { operation, connections, at: "all nodes", valueBytes: 100 } as const;
@@ -127,7 +127,7 @@ export async function warmUp(
 }
 
 /** Writes the keys that the reads need. */
-export async function fill(system: System, valueBytes: number): Promise<void> {
+async function fill(system: System, valueBytes: number): Promise<void> {
   const value = textOf(valueBytes);
   let next = 0;
   await runHttpLoad({
@@ -138,7 +138,7 @@ export async function fill(system: System, valueBytes: number): Promise<void> {
   });
 }
 
-export async function measure(
+async function measure(
   system: System,
   measured: BenchCase,
   durationMs: number,
@@ -164,7 +164,7 @@ export async function measure(
 
 export async function load(
   system: System,
-  { at, connections, keys = KEYS, operation, valueBytes }: BenchCase,
+  { at, connections, operation, valueBytes }: BenchCase,
   times: { durationMs: number; warmUpMs: number; began?: () => void },
 ): Promise<LoadResult> {
   const { nodes, requests } = system;
@@ -172,7 +172,7 @@ export async function load(
   if (operation === WATCH) return runWatchedWrites(system, value, times);
   const targets = at === "leader" ? nodes.slice(0, 1) : nodes;
   const timing = { connections, ...times };
-  const randomKey = (): string => `key-${Math.floor(Math.random() * keys)}`;
+  const randomKey = (): string => `key-${Math.floor(Math.random() * KEYS)}`;
   if (isGrpc(operation)) {
     const ofEtcd = targets.map(({ etcdPort = 0, host }) => ({ host, port: etcdPort }));
     return runGrpcLoad({ targets: ofEtcd, ...timing, ...grpcCalls(operation, randomKey, value) });

@@ -1,5 +1,6 @@
+import type { Address } from "@caucus/base";
 import type { NodeProcess } from "@caucus/cli/testing";
-import type { HttpRequest, HttpTarget } from "../http-load.ts";
+import type { HttpRequest } from "../http-load.ts";
 
 /**
  * Processes on this machine, usually three, that serve keys over HTTP and sync every confirmed write
@@ -25,7 +26,7 @@ export interface System {
   stop(): Promise<void>;
 }
 
-export interface SystemNode extends HttpTarget {
+export interface SystemNode extends Address {
   readonly pid: number;
   readonly dataDirectory?: string;
   /** Where it serves the gRPC API of etcd, if it does. */

@@ -1,12 +1,10 @@
 /**
- * `npm run profile -- leader|follower|core`: runs a load and prints what took the most time, by
+ * `npm run profile -- leader|follower`: runs a load and prints what took the most time, by
  * package and by function.
  */
-import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { ProcessCluster } from "@caucus/cli/testing";
 import { runHttpLoad, targetOf } from "../http-load.ts";
 import { type Cost, type CpuProfile, costsBy, functionOf, packageOf } from "./costs.ts";
@@ -19,20 +17,13 @@ const folder = mkdtempSync(join(tmpdir(), "caucus-profile-"));
 // With source maps, a node does not run from its bundle, which has no packages to tell apart.
 const options = ["--enable-source-maps", "--cpu-prof", `--cpu-prof-dir=${folder}`];
 try {
-  if (what === "core") print(profileCore());
-  else if (what === "leader" || what === "follower") print(await profileNode(what));
+  if (what === "leader" || what === "follower") print(await profileNode(what));
   else {
-    console.error(`what to profile is "${what}"; allowed are leader, follower and core`);
+    console.error(`what to profile is "${what}"; allowed are leader and follower`);
     process.exitCode = 2;
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });
-}
-
-function profileCore(): CpuProfile {
-  const main = fileURLToPath(new URL("../main.js", import.meta.url));
-  spawnSync(process.execPath, [...options, main, "core"], { stdio: "inherit" });
-  return readProfile("");
 }
 
 /** Writes to and reads from all nodes, and profiles one of them. */
