@@ -4,25 +4,23 @@
  */
 
 import { benchCounts } from "./counts/counts-bench.ts";
-import { benchDashboard } from "./dashboard-bench.ts";
-import { benchDeletes } from "./deletes-bench.ts";
-import { benchFootprint } from "./everyday/footprint-bench.ts";
-import { benchHeavy } from "./everyday/heavy-bench.ts";
-import { benchKubernetes } from "./everyday/kubernetes-bench.ts";
-import { benchLimping } from "./everyday/limping-bench.ts";
-import { benchLists } from "./everyday/lists-bench.ts";
-import { benchRest } from "./everyday/rest-bench.ts";
-import { benchFailover, printFailovers } from "./failover-bench.ts";
-import { benchGossipClusters } from "./gossip-clusters.ts";
-import { benchGossipFuzz } from "./gossip-fuzz.ts";
-import { benchGossipThousand } from "./gossip-thousand.ts";
-import { benchJunk } from "./junk-bench.ts";
-import { benchBeyond } from "./lived/beyond-bench.ts";
-import { benchChurn } from "./lived/churn-bench.ts";
-import { benchCrowded } from "./lived/crowded-bench.ts";
-import { benchLarge } from "./lived/large-bench.ts";
-import { benchMove } from "./lived/move-bench.ts";
-import { benchOld } from "./lived/old-bench.ts";
+import { benchCrowded } from "./crowds/crowded-bench.ts";
+import { benchDashboard } from "./dashboard/dashboard-bench.ts";
+import { benchDeletes } from "./deletes/deletes-bench.ts";
+import { benchFailover, printFailovers } from "./failover/failover-bench.ts";
+import { benchLimping } from "./failover/limping-bench.ts";
+import { benchGossipFuzz } from "./fuzzers/gossip-fuzz.ts";
+import { benchJunk } from "./fuzzers/junk-bench.ts";
+import { benchGossipClusters } from "./gossip/gossip-clusters.ts";
+import { benchGossipThousand } from "./gossip/gossip-thousand.ts";
+import { benchKubernetes } from "./kubernetes/kubernetes-bench.ts";
+import { benchBeyond } from "./large-store/beyond-bench.ts";
+import { benchLarge } from "./large-store/large-bench.ts";
+import { benchMove } from "./large-store/move-bench.ts";
+import { benchHeavy } from "./lists/heavy-bench.ts";
+import { benchLists } from "./lists/lists-bench.ts";
+import { benchChurn } from "./old-store/churn-bench.ts";
+import { benchOld } from "./old-store/old-bench.ts";
 import { benchCommit, benchProduct } from "./product/product-bench.ts";
 import { printMedians } from "./product/runs.ts";
 import { benchFleet } from "./registry/fleet-bench.ts";
@@ -30,6 +28,8 @@ import { benchRegistry } from "./registry/registry-bench.ts";
 import { benchRegistryScale } from "./registry/scale-bench.ts";
 import { recordResults } from "./results/record-results.ts";
 import { benchSlow } from "./slow/slow-bench.ts";
+import { benchFootprint } from "./small-cluster/footprint-bench.ts";
+import { benchRest } from "./small-cluster/rest-bench.ts";
 
 /** Benchmarks that take their own arguments. */
 const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unknown>>> = {

@@ -6,13 +6,13 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { printTable } from "../print-table.ts";
 import { type BenchCase, COUNTED_CASES } from "../product/bench-case.ts";
-import { startCaucus } from "../product/caucus-system.ts";
-import { withBuild } from "../product/other-build.ts";
 import { readProductOptions } from "../product/product-options.ts";
 import { load, prepare, type RoundsOptions } from "../product/rounds.ts";
-import type { System } from "../product/system.ts";
+import { printTable } from "../report/print-table.ts";
+import { startCaucus } from "../systems/caucus-system.ts";
+import { withBuild } from "../systems/other-build.ts";
+import type { System } from "../systems/system.ts";
 import { type Counts, probeOptions, totalsOf } from "./node-totals.ts";
 import { type CallCounter, findCallCounter } from "./system-calls.ts";
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { type ThreadUsage, threadsOf } from "../process-usage.ts";
+import { type ThreadUsage, threadsOf } from "../systems/process-usage.ts";
 import type { Probed } from "./probe.ts";
 
 /** Numbers by the names of their rows. */

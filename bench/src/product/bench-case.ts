@@ -1,4 +1,4 @@
-import type { GrpcOperation } from "./etcd-calls.ts";
+import type { GrpcOperation } from "../etcd-client/etcd-calls.ts";
 
 /** One operation to measure, for each system in turn. */
 export interface BenchCase {

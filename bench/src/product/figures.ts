@@ -1,4 +1,4 @@
-import { medianOf, medianText } from "../median.ts";
+import { medianOf, medianText } from "../report/median.ts";
 import type { CaseResult, Measurement } from "./rounds.ts";
 
 export function median(rounds: readonly Measurement[], field: keyof Measurement): number {

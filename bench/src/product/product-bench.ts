@@ -7,17 +7,17 @@ import { writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 import { etcdVersion } from "@caucus/base/testing";
 import { type CountsTable, countBuild, printCounts } from "../counts/counts-bench.ts";
-import { benchHeavy } from "../everyday/heavy-bench.ts";
-import { benchLists, FIRST_ROWS } from "../everyday/lists-bench.ts";
-import { benchRest } from "../everyday/rest-bench.ts";
-import { ownName, startCaucus } from "./caucus-system.ts";
-import { startEtcd } from "./etcd-system.ts";
+import { benchHeavy } from "../lists/heavy-bench.ts";
+import { benchLists, FIRST_ROWS } from "../lists/lists-bench.ts";
+import { benchRest } from "../small-cluster/rest-bench.ts";
+import { ownName, startCaucus } from "../systems/caucus-system.ts";
+import { startEtcd } from "../systems/etcd-system.ts";
+import { lastRelease, withBuild } from "../systems/other-build.ts";
+import type { System } from "../systems/system.ts";
 import { htmlPage } from "./html-page.ts";
-import { lastRelease, withBuild } from "./other-build.ts";
 import { type ProductOptions, readProductOptions } from "./product-options.ts";
 import { type CaseResult, measureCase, prepare, type RoundsOptions } from "./rounds.ts";
 import type { Run } from "./runs.ts";
-import type { System } from "./system.ts";
 import { tableHead, tableLines } from "./table.ts";
 
 export async function benchProduct(args: readonly string[]): Promise<void> {

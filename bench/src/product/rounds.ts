@@ -4,13 +4,13 @@
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { runGrpcLoad } from "../grpc-load.ts";
-import { type HttpRequest, type LoadResult, runHttpLoad } from "../http-load.ts";
-import { processorMs, residentMegabytes, threadsOf } from "../process-usage.ts";
-import { KEYS_PER_REQUEST } from "../write-keys.ts";
+import { grpcCalls, isGrpc } from "../etcd-client/etcd-calls.ts";
+import { runGrpcLoad } from "../load/grpc-load.ts";
+import { type HttpRequest, type LoadResult, runHttpLoad } from "../load/http-load.ts";
+import { KEYS_PER_REQUEST } from "../load/write-keys.ts";
+import { processorMs, residentMegabytes, threadsOf } from "../systems/process-usage.ts";
+import type { Requests, System } from "../systems/system.ts";
 import { BATCH, type BenchCase, type HttpOperation, WATCH } from "./bench-case.ts";
-import { grpcCalls, isGrpc } from "./etcd-calls.ts";
-import type { Requests, System } from "./system.ts";
 import { runWatchedWrites } from "./watch-delay.ts";
 
 const KEYS = 1_000;

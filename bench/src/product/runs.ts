@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { type CountsTable, mapped, printCounts } from "../counts/counts-bench.ts";
-import { medianOf } from "../median.ts";
+import { medianOf } from "../report/median.ts";
 import { median, pairedRatios } from "./figures.ts";
 import { usageError } from "./product-options.ts";
 import type { CaseResult, Measurement } from "./rounds.ts";

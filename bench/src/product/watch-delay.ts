@@ -1,6 +1,6 @@
 import { once } from "node:events";
-import { answerLength, type LoadResult, open, resultOf, writeRequest } from "../http-load.ts";
-import type { System, SystemNode } from "./system.ts";
+import { answerLength, type LoadResult, open, resultOf, writeRequest } from "../load/http-load.ts";
+import type { System, SystemNode } from "../systems/system.ts";
 
 const EVENT_MS_MAX = 10_000;
 

@@ -6,7 +6,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ProcessCluster } from "@caucus/cli/testing";
-import { runHttpLoad, targetOf } from "../http-load.ts";
+import { runHttpLoad, targetOf } from "../load/http-load.ts";
 import { type Cost, type CpuProfile, costsBy, functionOf, packageOf } from "./costs.ts";
 
 const DURATION_MS = 10_000;

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
-import { answerLength, open, writeRequest } from "../http-load.ts";
-import { processorMicros } from "../process-usage.ts";
+import { answerLength, open, writeRequest } from "../load/http-load.ts";
+import { processorMicros } from "../systems/process-usage.ts";
 import { call, HOST, put, type RegistrySystem } from "./registry-system.ts";
 
 const QUIET_MS = 100;

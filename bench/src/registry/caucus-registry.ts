@@ -1,7 +1,7 @@
 import { freePorts } from "@caucus/base/testing";
 import { type AgentProcess, RegistryCluster } from "@caucus/cli/testing";
-import { targetOf } from "../http-load.ts";
-import { completeReserve } from "../product/caucus-system.ts";
+import { targetOf } from "../load/http-load.ts";
+import { completeReserve } from "../systems/caucus-system.ts";
 import { HOST, type RegistryAgent, type RegistrySystem } from "./registry-system.ts";
 
 const QUIET = ["--log-level", "warn"];

@@ -11,10 +11,10 @@ import { type AgentProcess, type Endpoint, metric, RegistryCluster } from "@cauc
 import { ConsulApi } from "@caucus/e2e/testing";
 import { FLEET_RENEW_EVERY_MS } from "@caucus/registry/internal";
 import { createSecret, NodeSecurity } from "@caucus/security";
-import { medianOf } from "../median.ts";
-import { printTable } from "../print-table.ts";
-import { peakMegabytes, processorMs } from "../process-usage.ts";
 import { usageError } from "../product/product-options.ts";
+import { medianOf } from "../report/median.ts";
+import { printTable } from "../report/print-table.ts";
+import { peakMegabytes, processorMs } from "../systems/process-usage.ts";
 import { askDns } from "./dns-client.ts";
 import { inParallel } from "./fleet.ts";
 import { FleetAgent } from "./fleet-agent.ts";

@@ -5,7 +5,7 @@ import { eventually } from "@caucus/base/testing";
 import { clusterView, metric, RegistryCluster } from "@caucus/cli/testing";
 import type { RegistryLink } from "@caucus/http/registry-link";
 import { type Catalog, REGISTRY_LIMITS, type Registry } from "@caucus/registry";
-import { completeReserve } from "../product/caucus-system.ts";
+import { completeReserve } from "../systems/caucus-system.ts";
 import {
   LeanAgent,
   linkTo,

@@ -1,6 +1,6 @@
 /** Keys, transactions and locks through Consul's API. */
 import assert from "node:assert/strict";
-import { type HttpRequest, runHttpLoad } from "../http-load.ts";
+import { type HttpRequest, runHttpLoad } from "../load/http-load.ts";
 import { microsOf } from "./blocking-queries.ts";
 import { call, HOST, type RegistryAgent, type RegistrySystem } from "./registry-system.ts";
 

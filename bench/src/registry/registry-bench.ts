@@ -2,9 +2,9 @@
 import { parseArgs } from "node:util";
 import { eventually } from "@caucus/base/testing";
 import { installed } from "@caucus/cli/testing";
-import { medianOf } from "../median.ts";
-import { printTable } from "../print-table.ts";
 import { usageError } from "../product/product-options.ts";
+import { medianOf } from "../report/median.ts";
+import { printTable } from "../report/print-table.ts";
 import { BlockingQueries, microsOf } from "./blocking-queries.ts";
 import { startCaucusRegistry } from "./caucus-registry.ts";
 import { startConsul } from "./consul-registry.ts";

@@ -6,10 +6,10 @@ import { runInNewContext } from "node:vm";
 import { eventually } from "@caucus/base/testing";
 import type { AgentProcess } from "@caucus/cli/testing";
 import { REGISTRY_LIMITS } from "@caucus/registry";
-import { medianOf } from "../median.ts";
-import { printTable } from "../print-table.ts";
-import { processorMicros, residentMegabytes } from "../process-usage.ts";
 import { usageError } from "../product/product-options.ts";
+import { medianOf } from "../report/median.ts";
+import { printTable } from "../report/print-table.ts";
+import { processorMicros, residentMegabytes } from "../systems/process-usage.ts";
 import { Fleet } from "./fleet.ts";
 
 const LOADS = 5;

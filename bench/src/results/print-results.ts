@@ -1,6 +1,6 @@
 /** Prints the chart, or docs/performance.md with a new table between its two marks. */
 import { readFileSync } from "node:fs";
-import { medianOf } from "../median.ts";
+import { medianOf } from "../report/median.ts";
 import { ratioChart } from "./ratio-chart.ts";
 import { GROUPS, type Results, readResults, rounded, rowsOf } from "./results.ts";
 

@@ -1,4 +1,4 @@
-import { medianOf } from "../median.ts";
+import { medianOf } from "../report/median.ts";
 import { GROUPS, type ResultRow, type Results, rounded, rowsOf } from "./results.ts";
 
 const WIDTH = 800;

@@ -1,6 +1,6 @@
 /** The one set of results from which docs/performance.md and its chart are generated. */
 import { readFileSync } from "node:fs";
-import { medianOf } from "../median.ts";
+import { medianOf } from "../report/median.ts";
 
 export const RESULTS_FILE: URL = new URL("../../../results.json", import.meta.url);
 

@@ -4,7 +4,7 @@ import { get, type IncomingMessage } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
 import type { Readable } from "node:stream";
-import { message } from "../product/etcd-calls.ts";
+import { message } from "../etcd-client/etcd-calls.ts";
 
 export interface Ports {
   readonly member: number;

@@ -5,10 +5,10 @@ import { parseArgs } from "node:util";
 import { assert } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { ask, type Endpoint, RegistryCluster } from "@caucus/cli/testing";
-import { medianOf } from "../median.ts";
-import { printTable } from "../print-table.ts";
-import { peakMegabytes } from "../process-usage.ts";
 import { usageError } from "../product/product-options.ts";
+import { medianOf } from "../report/median.ts";
+import { printTable } from "../report/print-table.ts";
+import { peakMegabytes } from "../systems/process-usage.ts";
 import { drain, type OpenList, type Ports, SlowDownload, WAYS } from "./downloads.ts";
 
 const CLIENTS = 200;
