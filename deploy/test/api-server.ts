@@ -2,6 +2,7 @@ import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { startEtcd } from "@caucus/base/testing/internal";
 import { run, start } from "@caucus/e2e/testing";
 
 export type Kubectl = (...argv: readonly string[]) => Promise<string>;
@@ -14,8 +15,7 @@ export async function withApiServer(
   folder: string,
   body: (kubectl: Kubectl, controllerConfig: string) => Promise<void>,
 ): Promise<void> {
-  const [port, ...others] = await freePorts(3);
-  const [clients, peers] = others.map((other) => `http://127.0.0.1:${other}`);
+  const [port] = await freePorts(1);
   const token = randomUUID();
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   await writeFile(join(folder, "key"), privateKey.export({ type: "sec1", format: "pem" }));
@@ -34,16 +34,14 @@ export async function withApiServer(
       "current-context": "test",
     }),
   );
-  await using _etcd = start(
-    "etcd",
-    `--data-dir=${folder}/etcd`,
-    `--listen-peer-urls=${peers}`,
-    `--listen-client-urls=${clients}`,
-    `--advertise-client-urls=${clients}`,
-  );
+  await using etcd = await startEtcd(folder);
   await using _server = start(
     "kube-apiserver",
-    ...[`--etcd-servers=${clients}`, "--bind-address=127.0.0.1", `--secure-port=${port}`],
+    ...[
+      `--etcd-servers=http://${etcd.address}`,
+      "--bind-address=127.0.0.1",
+      `--secure-port=${port}`,
+    ],
     ...["--advertise-address=192.0.2.1", `--cert-dir=${folder}`],
     ...[`--token-auth-file=${folder}/tokens`, "--service-account-issuer=test"],
     ...["key", "signing-key"].map((use) => `--service-account-${use}-file=${folder}/key`),

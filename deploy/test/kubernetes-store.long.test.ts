@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { scaled } from "@caucus/base/testing/internal";
+import { eventually } from "@caucus/base/testing";
+import { scaled, startEtcd } from "@caucus/base/testing/internal";
 import { metric, type ProcessCluster } from "@caucus/cli/testing";
-import { needs, REPOSITORY, run, start, temporaryFolder, textOf } from "@caucus/e2e/testing";
+import { needs, REPOSITORY, run, temporaryFolder, textOf } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
 import {
   ControlPlane,
@@ -146,12 +146,8 @@ test(
   needs("etcd", ...KUBERNETES),
   async () => {
     await using folder = await temporaryFolder();
-    const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
-    await using _etcd = start(
-      ...["etcd", `--data-dir=${join(folder.path, "etcd")}`, `--initial-cluster=default=${peer}`],
-      ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-      ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
-    );
+    await using etcd = await startEtcd(folder.path);
+    const client = `http://${etcd.address}`;
     const kept = `${within("moved")}/configmaps/kept`;
     const old = await (async () => {
       await using plane = await ControlPlane.start(folder.path, [`--etcd-servers=${client}`]);
@@ -160,7 +156,7 @@ test(
       return await plane.json(`POST ${within("moved")}/configmaps`, configMap("kept", 100_000));
     })();
     const first = join(folder.path, "first-node");
-    await run(process.execPath, CAUCUS, "import", "--from-etcd", `${client}`, "--data-dir", first);
+    await run(process.execPath, CAUCUS, "import", "--from-etcd", client, "--data-dir", first);
     await withEtcdApi({ dataDirectories: [first] }, async (_cluster, addresses) => {
       await using plane = await ControlPlane.start(folder.path, [serversAt("http", addresses)]);
       assert.deepEqual((await plane.json(`GET ${kept}`)).data, old.data);

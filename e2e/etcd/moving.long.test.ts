@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { needs, startEtcd } from "@caucus/base/testing/internal";
 import { runCommand, scratchFolder } from "@caucus/cli/internal";
 import { createSecret, rootCredentials } from "@caucus/security";
 import { assertFollows, assertReportsCompaction } from "./following.ts";
@@ -21,7 +21,6 @@ import {
   put,
   startServing,
 } from "./moving.ts";
-import { startEtcd } from "./real-etcd.ts";
 
 const run = promisify(execFile);
 const { skip } = needs("etcd", "etcdctl", "openssl");

@@ -1,30 +1,13 @@
-/** A real etcd, its certificates, and the members that take its place as the import says. */
+/** The certificates of a real etcd, and the members that take its place as the import says. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { eventually } from "@caucus/base/testing";
 import { startCaucus } from "@caucus/cli/internal";
-import { type CaucusProcess, startProgram } from "@caucus/cli/testing";
+import type { CaucusProcess } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { freeAddress } from "./moving.ts";
-
-export async function startEtcd(
-  folder: string,
-  scheme: string = "http",
-  flags: readonly string[] = [],
-): Promise<{ readonly address: string } & AsyncDisposable> {
-  const address = await freeAddress();
-  const [url, peer] = [`${scheme}://${address}`, `http://${await freeAddress()}`];
-  const etcd = startProgram("etcd", [
-    ...["--data-dir", join(folder, "etcd"), "--initial-cluster", `default=${peer}`],
-    ...["--listen-client-urls", url, "--advertise-client-urls", url],
-    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, ...flags],
-  ]);
-  await eventually("etcd serves", () => /serving (insecure )?client/.test(etcd.printed()));
-  return { address, [Symbol.asyncDispose]: () => Promise.resolve(etcd[Symbol.asyncDispose]()) };
-}
 
 /**
  * Writes NAME.crt and NAME.key for `ca`, `server` and each client, which has a subject and perhaps a further

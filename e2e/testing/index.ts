@@ -1,5 +1,6 @@
 export { needs } from "@caucus/base/testing/internal";
 export { ConsulApi } from "../consul/consul-api.ts";
+export { type ConsulSettings, launchConsul } from "./consul-process.ts";
 export {
   needsRoot,
   outputOf,

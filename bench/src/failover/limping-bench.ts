@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ask } from "@caucus/cli/testing";
 import { starve } from "@caucus/e2e/testing";
 import { ownName, startCaucus } from "../systems/caucus-system.ts";
-import { startEtcd } from "../systems/etcd-system.ts";
+import { startEtcdSystem } from "../systems/etcd-system.ts";
 import type { System } from "../systems/system.ts";
 
 const WRITERS = 12;
@@ -14,7 +14,7 @@ export async function benchLimping(): Promise<void> {
   console.log(
     "| | before | in the first 10 s | after 30 s | failed calls |\n|---|---|---|---|---|",
   );
-  for (const start of [() => startCaucus(ownName()), () => startEtcd("etcd")]) {
+  for (const start of [() => startCaucus(ownName()), () => startEtcdSystem("etcd")]) {
     const system = await start();
     console.log(
       `| ${[system.name, ...(await measure(system).finally(() => system.stop()))].join(" | ")} |`,

@@ -12,7 +12,7 @@ import { KvClient } from "../etcd-client/kv-client.ts";
 import { grouped, portOf } from "../lists/lists-bench.ts";
 import { readCount } from "../product/product-options.ts";
 import { printTable } from "../report/print-table.ts";
-import { startEtcd } from "../systems/etcd-system.ts";
+import { startEtcdSystem } from "../systems/etcd-system.ts";
 import { peakMegabytes } from "../systems/process-usage.ts";
 import { LargeStore, VALUE_BYTES } from "./large-store.ts";
 
@@ -26,7 +26,7 @@ export async function benchMove(args: readonly string[]): Promise<void> {
   const rows: string[][] = [];
   for (const keys of values.keys.split(",")) {
     const folder = await mkdtemp(join(tmpdir(), "caucus-move-"));
-    const etcd = await startEtcd("etcd", 1);
+    const etcd = await startEtcdSystem("etcd", 1);
     try {
       const store = new LargeStore(readCount("--keys", keys, 10_000_000));
       await store.fill(portOf(etcd));

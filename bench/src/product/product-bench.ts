@@ -11,7 +11,7 @@ import { benchHeavy } from "../lists/heavy-bench.ts";
 import { benchLists, FIRST_ROWS } from "../lists/lists-bench.ts";
 import { benchRest } from "../small-cluster/rest-bench.ts";
 import { ownName, startCaucus } from "../systems/caucus-system.ts";
-import { startEtcd } from "../systems/etcd-system.ts";
+import { startEtcdSystem } from "../systems/etcd-system.ts";
 import { lastRelease, withBuild } from "../systems/other-build.ts";
 import type { System } from "../systems/system.ts";
 import { htmlPage } from "./html-page.ts";
@@ -38,7 +38,7 @@ export async function benchProduct(args: readonly string[]): Promise<void> {
 
 async function startEtcdIfInstalled(): Promise<readonly System[]> {
   const version = await etcdVersion();
-  if (version !== undefined) return [await startEtcd(`etcd ${version}`)];
+  if (version !== undefined) return [await startEtcdSystem(`etcd ${version}`)];
   console.log("- etcd: not installed, so it is left out");
   return [];
 }

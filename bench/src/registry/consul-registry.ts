@@ -1,11 +1,12 @@
 /** Consul on loopback, with its default timings. It has no recursors, and looks for no updates. */
 import assert from "node:assert/strict";
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { execFileSync } from "node:child_process";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
+import type { CaucusProcess } from "@caucus/cli/testing";
+import { type ConsulSettings, launchConsul } from "@caucus/e2e/testing";
 import { call, HOST, type RegistryAgent, type RegistrySystem } from "./registry-system.ts";
 
 const NAMES = ["s1", "s2", "s3", "a1", "a2"];
@@ -22,25 +23,28 @@ class ConsulProcess implements RegistryAgent {
   readonly httpPort: number;
   readonly dnsPort: number;
   readonly raftAddress: string;
-  readonly #command: readonly [program: string, file: string];
-  #child: ChildProcess | undefined;
+  readonly #file: string;
+  readonly #settings: ConsulSettings;
+  #running: CaucusProcess | undefined;
 
-  constructor(program: string, file: string, ports: Ports) {
+  constructor(file: string, settings: ConsulSettings, ports: Ports) {
     [this.httpPort, this.dnsPort] = [ports.http, ports.dns];
     this.raftAddress = `${HOST}:${ports.server}`;
-    this.#command = [program, file];
+    this.#file = file;
+    this.#settings = settings;
   }
 
   /** Undefined unless it runs. */
   get pid(): number | undefined {
-    const { exitCode, pid, signalCode } = this.#child ?? {};
-    return exitCode === null && signalCode === null ? pid : undefined;
+    return this.#running?.end === undefined ? this.#running?.pid : undefined;
   }
 
   async start(): Promise<void> {
-    const [program, file] = this.#command;
-    this.#child = spawn(program, ["agent", "-config-file", file], { stdio: "ignore" });
-    await eventually(`Consul with ${file} has a leader`, async () => (await this.leader()) !== "");
+    this.#running = launchConsul(this.#file, this.#settings);
+    await eventually(
+      `Consul with ${this.#file} has a leader`,
+      async () => (await this.leader()) !== "",
+    );
   }
 
   async leader(): Promise<string> {
@@ -48,14 +52,12 @@ class ConsulProcess implements RegistryAgent {
   }
 
   async kill(signal: NodeJS.Signals): Promise<void> {
-    if (this.#child === undefined || this.pid === undefined) return;
-    const exited = once(this.#child, "exit");
-    this.#child.kill(signal);
-    await exited;
+    this.#running?.child.kill(signal);
+    await this.#running?.ended;
   }
 }
 
-export async function startConsul(program: string): Promise<RegistrySystem> {
+export async function startConsulRegistry(program: string): Promise<RegistrySystem> {
   const [version = "Consul"] = execFileSync(program, ["version"], { encoding: "utf8" }).split("\n");
   const directory = await mkdtemp(join(tmpdir(), "caucus-bench-"));
   const free = await freePorts(4 * NAMES.length);
@@ -63,13 +65,10 @@ export async function startConsul(program: string): Promise<RegistrySystem> {
     const [http = 0, dns = 0, serf_lan = 0, server = 0] = free.slice(4 * at);
     return { http, dns, serf_lan, server };
   });
-  const all = await Promise.all(
-    ports.map(async (own, at) => {
-      const file = join(directory, `${NAMES[at]}.json`);
-      await writeFile(file, JSON.stringify(configuration(directory, ports, at)));
-      return new ConsulProcess(program, file, own);
-    }),
-  );
+  const all = ports.map((own, at) => {
+    const file = join(directory, `${NAMES[at]}.json`);
+    return new ConsulProcess(file, configuration(directory, ports, at), own);
+  });
   const [owner, asked] = all.slice(SERVERS) as [ConsulProcess, ConsulProcess];
   const stop = async (): Promise<void> => {
     await Promise.all(all.map((each) => each.kill("SIGKILL")));
@@ -98,16 +97,17 @@ export async function startConsul(program: string): Promise<RegistrySystem> {
   };
 }
 
-function configuration(directory: string, ports: readonly Ports[], at: number): object {
+function configuration(directory: string, ports: readonly Ports[], at: number): ConsulSettings {
   const others = ports.slice(0, SERVERS).filter((each) => each !== ports[at]);
   return {
     node_name: NAMES[at],
     data_dir: join(directory, `${NAMES[at]}`),
     ...(at < SERVERS && { server: true, bootstrap_expect: SERVERS }),
-    ...{ bind_addr: HOST, client_addr: HOST, ports: { ...ports[at], serf_wan: -1 } },
+    bind_addr: HOST,
+    client_addr: HOST,
+    ports: { ...ports[at] },
     retry_join: others.map(({ serf_lan }) => `${HOST}:${serf_lan}`),
     retry_interval: "1s",
-    disable_update_check: true,
     log_level: "err",
     // All blocking queries come from one address, of which it takes 200 connections by default.
     limits: { http_max_conns_per_client: 4_096 },

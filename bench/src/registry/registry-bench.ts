@@ -7,7 +7,7 @@ import { medianOf } from "../report/median.ts";
 import { printTable } from "../report/print-table.ts";
 import { BlockingQueries, microsOf } from "./blocking-queries.ts";
 import { startCaucusRegistry } from "./caucus-registry.ts";
-import { startConsul } from "./consul-registry.ts";
+import { startConsulRegistry } from "./consul-registry.ts";
 import * as departures from "./departures.ts";
 import { askDns, type RecordType, runDnsLoad } from "./dns-client.ts";
 import { fillKeys, handOverLock, KEY_REQUESTS, keyRound } from "./key-loads.ts";
@@ -93,7 +93,7 @@ export async function benchRegistry(args: readonly string[]): Promise<void> {
   const rows: Row[] = [];
   try {
     systems.push(await startCaucusRegistry());
-    if (consul !== undefined) systems.push(await startConsul(consul));
+    if (consul !== undefined) systems.push(await startConsulRegistry(consul));
     await Promise.all(systems.map(offerService));
     for (const [name, part] of Object.entries(PARTS)) {
       if (positionals.length > 0 && !positionals.includes(name)) continue;

@@ -5,7 +5,7 @@ import { readCount, usageError } from "../product/product-options.ts";
 import { medianOf } from "../report/median.ts";
 import { printTable } from "../report/print-table.ts";
 import { ownName, startCaucus } from "../systems/caucus-system.ts";
-import { startEtcd } from "../systems/etcd-system.ts";
+import { startEtcdSystem } from "../systems/etcd-system.ts";
 import { withBuild } from "../systems/other-build.ts";
 import { processorMicros } from "../systems/process-usage.ts";
 import type { System } from "../systems/system.ts";
@@ -146,7 +146,7 @@ export async function compareFresh(
   }
   const version = options["no-etcd"] === true ? undefined : await etcdVersion();
   if (version === undefined) return compare();
-  return compare([`etcd ${version}`, (size) => startEtcd("etcd", size)]);
+  return compare([`etcd ${version}`, (size) => startEtcdSystem("etcd", size)]);
 }
 
 function printSides(title: string, sides: readonly { name: string; turns: Turn[] }[]): Comparison {

@@ -1,10 +1,14 @@
 /** etcd through its HTTP gateway, if it is installed. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
+import {
+  type EtcdMember,
+  type EtcdProcess,
+  etcdIdentity,
+  launchEtcd,
+} from "@caucus/base/testing/internal";
 import { KEYS_PER_REQUEST } from "../load/write-keys.ts";
 import type { Requests, System } from "./system.ts";
 import { commandMs } from "./timed-command.ts";
@@ -34,64 +38,66 @@ export function post(path: string, body: object): ReturnType<Requests["write"]> 
   return { method: "POST", path, body: JSON.stringify(body) };
 }
 
-export async function startEtcd(name: string, size = 3): Promise<System> {
+export async function startEtcdSystem(name: string, size = 3): Promise<System> {
   const beganMs = performance.now();
   const directory = await mkdtemp(join(tmpdir(), "caucus-bench-"));
   const ports = await freePorts(2 * size);
-  const clients = ports.slice(0, size).map((port) => `http://${HOST}:${port}`);
-  const peers = ports.slice(size).map((port) => `http://${HOST}:${port}`);
-  const dataOf = (place: number): string => join(directory, `${place}`);
-  const launch = (peer: string, place: number): ChildProcess =>
-    launchMember(
-      identityOf(peers, place, dataOf(place)),
-      peer,
-      clients[place] as string,
-      place < size,
-    );
-  let children = peers.map(launch);
+  const memberOf = (place: number, port?: number, peerPort?: number): EtcdMember => ({
+    name: `n${place}`,
+    dataDirectory: join(directory, `${place}`),
+    clientUrl: `http://${HOST}:${port}`,
+    peerUrl: `http://${HOST}:${peerPort}`,
+  });
+  const members = ports.slice(0, size).map((port, at) => memberOf(at, port, ports[size + at]));
+  const first = members[0] as EtcdMember;
+  const launch = (member: EtcdMember, place: number): EtcdProcess =>
+    // The log of etcd is long and contains nothing that belongs in the results.
+    launchEtcd(member, members, flagsOf(place < size), "ignore");
+  let running = members.map(launch);
+  const end = (signal: NodeJS.Signals): Promise<unknown> =>
+    Promise.all(running.map((each) => each.stop(signal)));
   const serving = async (sinceMs: number): Promise<number> => {
-    for (const client of clients)
-      await eventually(`${client} serves`, () => isHealthy(client), START_TIMEOUT_MS);
+    for (const { clientUrl } of members)
+      await eventually(`${clientUrl} serves`, () => isHealthy(clientUrl), START_TIMEOUT_MS);
     return performance.now() - sinceMs;
   };
   const restart = async (signal: NodeJS.Signals = "SIGTERM"): Promise<number> => {
-    await Promise.all(children.map((child) => end(child, signal)));
-    children = peers.map(launch);
+    await end(signal);
+    running = members.map(launch);
     return serving(performance.now());
   };
   const addLearner = async (): Promise<number> => {
     const [port = 0, peerPort] = await freePorts(2);
-    const peer = `http://${HOST}:${peerPort}`;
-    const add = ["member", "add", `n${peers.length}`, "--learner", "--peer-urls", peer];
-    await commandMs("etcdctl", `--endpoints=${clients[0]}`, ...add);
-    clients.push(`http://${HOST}:${port}`);
-    children.push(launch(peer, peers.push(peer) - 1));
+    const learner = memberOf(members.length, port, peerPort);
+    const add = ["member", "add", learner.name, "--learner", "--peer-urls", learner.peerUrl];
+    await commandMs("etcdctl", `--endpoints=${first.clientUrl}`, ...add);
+    running.push(launch(learner, members.push(learner) - 1));
     return port;
   };
   const restore = async (file: string): Promise<number> => {
-    await Promise.all(children.map((child) => end(child, "SIGKILL")));
-    await rm(dataOf(0), { recursive: true });
-    for (const addresses of [peers, clients]) addresses.length = 1;
-    const identity = identityOf(peers, 0, dataOf(0));
+    await end("SIGKILL");
+    await rm(first.dataDirectory, { recursive: true });
+    members.length = 1;
+    const identity = etcdIdentity(first, members);
     const ms = await commandMs("etcdctl", "snapshot", "restore", file, ...identity);
     await restart();
     return ms;
   };
   const stop = async (): Promise<void> => {
-    await Promise.all(children.map((child) => end(child, "SIGKILL")));
+    await end("SIGKILL");
     await rm(directory, { recursive: true, force: true });
   };
   try {
     const startMs = await serving(beganMs);
-    const leader = await leaderAmong(clients);
-    const places = [leader, ...[...peers.keys()].filter((place) => place !== leader)];
+    const leader = await leaderAmong(members.map(({ clientUrl }) => clientUrl));
+    const places = [leader, ...[...members.keys()].filter((place) => place !== leader)];
     const nodes = places.map((place) => ({
       host: HOST,
       port: ports[place] as number,
-      dataDirectory: dataOf(place),
+      dataDirectory: (members[place] as EtcdMember).dataDirectory,
       etcdPort: ports[place],
       get pid(): number {
-        return children[place]?.pid as number;
+        return running[place]?.child.pid as number;
       },
     }));
     const requests = REQUESTS;
@@ -102,29 +108,11 @@ export async function startEtcd(name: string, size = 3): Promise<System> {
   }
 }
 
-/** The flags that `etcd` and `etcdctl snapshot restore` share. */
-function identityOf(peers: readonly string[], place: number, dataDirectory: string): string[] {
+function flagsOf(isFounder: boolean): string[] {
   return [
-    ...["--name", `n${place}`, "--data-dir", dataDirectory],
-    ...["--initial-advertise-peer-urls", peers[place] as string],
-    ...["--initial-cluster", peers.map((peer, at) => `n${at}=${peer}`).join()],
-  ];
-}
-
-function launchMember(
-  identity: readonly string[],
-  peer: string,
-  client: string,
-  isFounder: boolean,
-): ChildProcess {
-  const options = [
-    ...identity,
-    ...["--listen-peer-urls", peer, "--initial-cluster-state", isFounder ? "new" : "existing"],
-    ...["--listen-client-urls", client, "--advertise-client-urls", client],
+    ...["--initial-cluster-state", isFounder ? "new" : "existing"],
     ...["--max-txn-ops", `${KEYS_PER_REQUEST}`, "--quota-backend-bytes", `${QUOTA_BYTES}`],
   ];
-  // The log of etcd is long and contains nothing that belongs in the results.
-  return spawn("etcd", options, { stdio: "ignore" });
 }
 
 async function isHealthy(client: string): Promise<boolean> {
@@ -139,11 +127,4 @@ async function leaderAmong(clients: readonly string[]): Promise<number> {
     if (status.leader === status.header.member_id) return place;
   }
   throw new Error("no member of etcd says that it leads");
-}
-
-async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const exited = once(child, "exit");
-  child.kill(signal);
-  await exited;
 }

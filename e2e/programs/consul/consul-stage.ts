@@ -1,8 +1,10 @@
 /** Three members and an agent for the programs that were written for Consul, plain or with a secret. */
+import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { type CaucusProcess, RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { type Secured, startSecured } from "../../consul/acl/secured-cluster.ts";
+import { launchConsul } from "../../testing/consul-process.ts";
 import { call, START_MS_MAX, type Stage } from "../stage.ts";
 
 export const MODES = ["plain", "with a secret"] as const;
@@ -73,16 +75,13 @@ export async function startConsul(
   flags: readonly string[] = [],
 ): Promise<{ address: string; running: CaucusProcess }> {
   const [http, server, lan] = await freePorts(3);
-  const ports = { http, server, serf_lan: lan, serf_wan: -1, dns: -1, grpc: -1 };
-  const config = await stage.write(
-    "consul.json",
-    JSON.stringify({
-      disable_update_check: true,
-      ...more,
-      ports: { ...ports, ...Object(more).ports },
-    }),
+  const ports = { http, server, serf_lan: lan, dns: -1, grpc: -1, ...Object(more).ports };
+  const running = launchConsul(
+    join(stage.folder, "consul.json"),
+    { ...more, ports },
+    ["-dev", ...flags],
+    (program, ...argv) => stage.start(program, argv),
   );
-  const running = stage.start("consul", ["agent", "-dev", "-config-file", config, ...flags]);
   const address = `127.0.0.1:${http}`;
   await eventually(
     "Consul has its node",

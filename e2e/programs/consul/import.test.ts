@@ -9,14 +9,13 @@ import { runCommand } from "@caucus/cli/internal";
 import { installed, ProcessCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { ConsulApi } from "../../consul/consul-api.ts";
-import { call, START_MS_MAX, type Stage, withPrograms } from "../stage.ts";
+import { call, type Stage, withPrograms } from "../stage.ts";
+import { AS_ROOT, ROOT_TOKEN, startConsul, WITH_ACLS } from "./consul-stage.ts";
 
-const TOKEN = "5f0c1a52-7d0e-4c55-9a39-0d6b1c2e3f40";
-const AS_ROOT = { "x-consul-token": TOKEN };
 const DB = { Node: "DB.example", Address: "192.0.2.1", NodeMeta: { rack: "a" } };
 
-async function startConsul(stage: Stage) {
-  const [http, https, server, lan] = await freePorts(4);
+async function startWithTls(stage: Stage) {
+  const [https] = await freePorts(1);
   const run = (...argv: string[]) =>
     stage.start("sh", ["-c", 'cd "$HOME" && exec "$@"', "-", installed("consul") ?? "", ...argv])
       .ended;
@@ -27,30 +26,17 @@ async function startConsul(stage: Stage) {
     "west-server-consul-0",
     "west-server-consul-0-key",
   ].map((name) => join(stage.folder, `${name}.pem`));
-  const config = {
+  const { address } = await startConsul(stage, {
+    ...WITH_ACLS,
     node_name: "old",
     datacenter: "west",
-    disable_update_check: true,
     enable_script_checks: true,
-    ports: { http, https, server, serf_lan: lan, serf_wan: -1, dns: -1, grpc: -1 },
+    ports: { https },
     ca_file: ca,
     cert_file: cert,
     key_file: key,
     verify_incoming_https: true,
-    acl: { enabled: true, default_policy: "deny", tokens: { master: TOKEN, agent: TOKEN } },
-  };
-  stage.start("consul", [
-    "agent",
-    "-dev",
-    "-config-file",
-    await stage.write("consul.json", JSON.stringify(config)),
-  ]);
-  const address = `127.0.0.1:${http}`;
-  await eventually(
-    "Consul has ACLs",
-    () => call(`GET ${address}/v1/acl/token/self`, undefined, AS_ROOT),
-    START_MS_MAX,
-  );
+  });
   const tls = [
     `127.0.0.1:${https}`,
     "--consul-ca-file",
@@ -62,7 +48,7 @@ async function startConsul(stage: Stage) {
   ];
   const put = <Answer>(path: string, body?: object) =>
     call<Answer>(`PUT ${address}/v1/${path}`, body, AS_ROOT);
-  const asRoot = ["--consul-token-file", await stage.write("token", `${TOKEN}\n`)];
+  const asRoot = ["--consul-token-file", await stage.write("token", `${ROOT_TOKEN}\n`)];
   return { address, tls, put, asRoot };
 }
 
@@ -70,7 +56,7 @@ async function text(address: string, path: string): Promise<string> {
   return (await fetch(`http://${address}/v1/${path}`, { headers: AS_ROOT })).text();
 }
 
-type Consul = Awaited<ReturnType<typeof startConsul>>;
+type Consul = Awaited<ReturnType<typeof startWithTls>>;
 
 const from = (...argv: string[]) => runCommand(["import", "--from-consul", ...argv]);
 
@@ -208,7 +194,7 @@ async function assertServed({ address }: Consul, directory: string, digest: stri
 test(
   "import --from-consul moves keys, flags and external services, and says what it leaves",
   withPrograms(["consul"], async (stage) => {
-    const consul = await startConsul(stage);
+    const consul = await startWithTls(stage);
     const { address, asRoot, put, tls } = consul;
     assert.match((await from(address, "--dry-run", ...asRoot)).out, /keys +0\n/);
     await fill(consul);

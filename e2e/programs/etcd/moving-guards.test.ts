@@ -3,14 +3,10 @@ import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { startEtcd } from "@caucus/base/testing/internal";
 import { requestHttps } from "@caucus/security/testing";
 import { freeAddress, importFrom } from "../../etcd/moving.ts";
-import {
-  certificateFlags,
-  makeCertificates,
-  startAsPrinted,
-  startEtcd,
-} from "../../etcd/real-etcd.ts";
+import { certificateFlags, makeCertificates, startAsPrinted } from "../../etcd/real-etcd.ts";
 import { type Stage, withPrograms } from "../stage.ts";
 
 const PROGRAMS = ["etcd", "etcdctl", "openssl"] as const;

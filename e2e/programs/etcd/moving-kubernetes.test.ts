@@ -3,15 +3,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { startEtcd } from "@caucus/base/testing/internal";
 import { runCommand } from "@caucus/cli/internal";
 import { finish, hasSaid, startFollowing } from "../../etcd/following.ts";
 import { freeAddress } from "../../etcd/moving.ts";
-import {
-  certificateFlags,
-  makeCertificates,
-  startAsPrinted,
-  startEtcd,
-} from "../../etcd/real-etcd.ts";
+import { certificateFlags, makeCertificates, startAsPrinted } from "../../etcd/real-etcd.ts";
 import { shell } from "../example.ts";
 import { START_MS_MAX, stop, withPrograms } from "../stage.ts";
 

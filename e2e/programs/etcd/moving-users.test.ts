@@ -5,16 +5,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { createSeededRng } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { startEtcd } from "@caucus/base/testing/internal";
 import { runCommand } from "@caucus/cli/internal";
 import { Etcd3 } from "etcd3";
 import { finish, hasSaid, startFollowing } from "../../etcd/following.ts";
 import { freeAddress } from "../../etcd/moving.ts";
-import {
-  certificateFlags,
-  makeCertificates,
-  startAsPrinted,
-  startEtcd,
-} from "../../etcd/real-etcd.ts";
+import { certificateFlags, makeCertificates, startAsPrinted } from "../../etcd/real-etcd.ts";
 import { shell } from "../example.ts";
 import { type Stage, withPrograms } from "../stage.ts";
 

@@ -1,5 +1,12 @@
 /** What the tests of this repository share. No release offers these names. */
 export { bundlesIn, bundleTrace } from "./bundles.ts";
+export {
+  type EtcdMember,
+  type EtcdProcess,
+  etcdIdentity,
+  launchEtcd,
+  startEtcd,
+} from "./etcd-process.ts";
 export { installed, needs } from "./programs.ts";
 export { SCALE, scaled } from "./scale.ts";
 export { TcpBalancer } from "./tcp-balancer.ts";

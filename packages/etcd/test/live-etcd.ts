@@ -1,10 +1,8 @@
 /** The etcd that is installed, with an empty store, on ports of its own. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { eventually, freePorts } from "@caucus/base/testing";
+import { startEtcd } from "@caucus/base/testing/internal";
 import { connect } from "./client.ts";
 import { Player } from "./rows.ts";
 
@@ -15,30 +13,15 @@ export async function withLiveEtcd<T>(
   body: (player: Player, port: number) => Promise<T>,
 ): Promise<T> {
   const directory = await mkdtemp(join(tmpdir(), "caucus-etcd-"));
-  const [port = 0, peerPort] = await freePorts(2);
-  const [url, peer] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${peerPort}`];
-  const options = [
-    ...[
-      "--data-dir",
-      directory,
-      "--unsafe-no-fsync",
-      "--bcrypt-cost=4",
-      "--initial-cluster",
-      `default=${peer}`,
-    ],
-    ...["--listen-client-urls", url, "--advertise-client-urls", url],
-    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-  ];
-  const child = spawn("etcd", options, { stdio: "ignore" });
-  const exited = once(child, "exit");
-  const client = connect("grpc", port);
   try {
-    await eventually("etcd serves", async () => (await fetch(`${url}/health`)).ok);
-    return await body(new Player(client, CATCH_UP_MS), port);
+    await using etcd = await startEtcd(directory, "http", ["--unsafe-no-fsync", "--bcrypt-cost=4"]);
+    const client = connect("grpc", etcd.port);
+    try {
+      return await body(new Player(client, CATCH_UP_MS), etcd.port);
+    } finally {
+      client.close();
+    }
   } finally {
-    client.close();
-    child.kill("SIGKILL");
-    await exited;
     await rm(directory, { recursive: true, force: true });
   }
 }
