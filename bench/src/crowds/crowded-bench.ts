@@ -1,5 +1,6 @@
 /** `npm run bench crowded`: one node with many watches, or with many keys on a lease. */
 import assert from "node:assert/strict";
+import { parseArgs } from "node:util";
 import {
   count,
   fill,
@@ -12,7 +13,7 @@ import {
 import { message } from "../etcd-client/etcd-calls.ts";
 import { KvClient } from "../etcd-client/kv-client.ts";
 import { grouped, portOf } from "../lists/lists-bench.ts";
-import { compareSized, type SizedRun } from "../runs/sized-runs.ts";
+import { compareSized, SIZED_RUN_OPTIONS, type SizedRun } from "../runs/sized-runs.ts";
 import { peakMegabytes } from "../systems/process-usage.ts";
 import type { System } from "../systems/system.ts";
 import { WatchCrowd } from "./watch-crowd.ts";
@@ -20,7 +21,8 @@ import { WatchCrowd } from "./watch-crowd.ts";
 const VALUE: string = "v".repeat(100);
 
 export function benchCrowded(args: readonly string[]): Promise<unknown> {
-  return compareSized(args, ["watches", "lease", "events"], async (run) => {
+  const { values } = parseArgs({ args: [...args], options: SIZED_RUN_OPTIONS });
+  return compareSized(values, ["watches", "lease", "events"], async (run) => {
     await run.withNode(["watches"], (system) => manyWatches(run, system));
     await run.withNode(["lease"], (system) => largeLease(run, system));
     await run.withNode(["events"], (system) => manyEvents(run, system));

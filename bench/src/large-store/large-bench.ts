@@ -1,11 +1,12 @@
 /** `npm run bench large`: what an operator does with a node that holds gigabytes. */
 import assert from "node:assert/strict";
+import { parseArgs } from "node:util";
 import { count, latestRevision, put, remove } from "../etcd-client/checked-calls.ts";
 import { KvClient } from "../etcd-client/kv-client.ts";
 import { grouped, portOf } from "../lists/lists-bench.ts";
 import { quiet } from "../product/rounds.ts";
 import type { Comparison } from "../runs/fresh-runs.ts";
-import { compareSized, type SizedRun } from "../runs/sized-runs.ts";
+import { compareSized, SIZED_RUN_OPTIONS, type SizedRun } from "../runs/sized-runs.ts";
 import { diskMegabytes, peakMegabytes, writtenMegabytes } from "../systems/process-usage.ts";
 import type { System } from "../systems/system.ts";
 import { backUp, caughtUp, HALVES, LargeStore } from "./large-store.ts";
@@ -15,15 +16,18 @@ const COPY_ROWS = ["join", "restore"] as const;
 type Run = SizedRun<(typeof OWN_ROWS | typeof COPY_ROWS)[number]>;
 
 export function benchLarge(args: readonly string[]): Promise<Comparison> {
-  const isRandom = args.includes("--random");
-  return compareSized(
-    ["--runs=1", ...args.filter((word) => word !== "--random")],
-    [...OWN_ROWS, ...COPY_ROWS],
-    async (run) => {
-      await run.withNode(OWN_ROWS, (system) => operate(run, system, isRandom));
-      await run.withNode(COPY_ROWS, (system) => copy(run, system, isRandom));
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      ...SIZED_RUN_OPTIONS,
+      runs: { type: "string", default: "1" },
+      random: { type: "boolean", default: false },
     },
-  );
+  });
+  return compareSized(values, [...OWN_ROWS, ...COPY_ROWS], async (run) => {
+    await run.withNode(OWN_ROWS, (system) => operate(run, system, values.random));
+    await run.withNode(COPY_ROWS, (system) => copy(run, system, values.random));
+  });
 }
 
 async function operate(

@@ -1,6 +1,7 @@
 /** `npm run bench old`: small requests to a node with a long history, or with many deleted keys. */
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
+import { parseArgs } from "node:util";
 import { WatchCrowd } from "../crowds/watch-crowd.ts";
 import {
   checkPairs,
@@ -20,7 +21,7 @@ import { KvClient, transactionOf } from "../etcd-client/kv-client.ts";
 import { grouped, portOf, writeHistory } from "../lists/lists-bench.ts";
 import { keyOf, Pods, PREFIX } from "../lists/pods.ts";
 import { quiet } from "../product/rounds.ts";
-import { compareSized, type SizedRun } from "../runs/sized-runs.ts";
+import { compareSized, SIZED_RUN_OPTIONS, type SizedRun } from "../runs/sized-runs.ts";
 import type { System } from "../systems/system.ts";
 
 const ROWS = ["watch", "versions", "prefixes", "list", "lock", "count"] as const;
@@ -33,7 +34,8 @@ const VALUE: string = "v".repeat(100);
 const LEASE = 0x694d_7a01;
 
 export function benchOld(args: readonly string[]): Promise<unknown> {
-  return compareSized(args, ROWS, async (run) => {
+  const { values } = parseArgs({ args: [...args], options: SIZED_RUN_OPTIONS });
+  return compareSized(values, ROWS, async (run) => {
     await run.withNode(["watch", "versions"], (system) => longHistory(run, system, false));
     await run.withNode(["prefixes"], (system) => longHistory(run, system, true));
     // In a shared store, one row's scans would help the next, and more writes would merge the tombstones.

@@ -1,6 +1,7 @@
 /** The one set of results from which docs/performance.md and its chart are generated. */
 import { readFileSync } from "node:fs";
 import { medianOf } from "../report/median.ts";
+import type { Comparison } from "../runs/fresh-runs.ts";
 
 export const RESULTS_FILE: URL = new URL("../../../results.json", import.meta.url);
 
@@ -11,8 +12,8 @@ export interface Results {
   readonly hasCachedCode?: boolean;
   /** Their names and versions, Caucus first. */
   readonly systems: readonly string[];
-  /** By the arguments of `npm run bench`, and then by row: for each system, the figure of each run. */
-  readonly benches: Readonly<Record<string, Readonly<Record<string, readonly number[][]>>>>;
+  /** By the arguments of `npm run bench`. */
+  readonly benches: Readonly<Record<string, Comparison>>;
 }
 
 type Unit = "ms" | "s" | "MB";

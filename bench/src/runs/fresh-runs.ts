@@ -17,7 +17,7 @@ export const RUN_OPTIONS = {
   "no-etcd": { type: "boolean" },
 } as const;
 
-interface RunOptions {
+export interface RunOptions {
   readonly runs: string;
   /** The engine of Caucus. */
   readonly storage?: string | undefined;

@@ -1,12 +1,30 @@
-import { parseArgs } from "node:util";
 import { usageError } from "../product/product-options.ts";
 import type { System } from "../systems/system.ts";
-import { type Comparison, compareFresh, RUN_OPTIONS, readRows, type Turn } from "./fresh-runs.ts";
+import {
+  type Comparison,
+  compareFresh,
+  RUN_OPTIONS,
+  type RunOptions,
+  readRows,
+  type Turn,
+} from "./fresh-runs.ts";
 
 export const SIZE_OPTIONS = {
   scale: { type: "string", default: "1" },
   storage: { type: "string", default: "rocksdb" },
 } as const;
+
+/** The options of `parseArgs` whose values {@link compareSized} takes. */
+export const SIZED_RUN_OPTIONS: {
+  readonly rows: { readonly type: "string" };
+} & typeof SIZE_OPTIONS &
+  typeof RUN_OPTIONS = { rows: { type: "string" }, ...SIZE_OPTIONS, ...RUN_OPTIONS };
+
+interface SizedRunOptions extends RunOptions {
+  readonly rows?: string | undefined;
+  readonly scale: string;
+  readonly storage: string;
+}
 
 /** Applies `--scale` to a count. The result is a multiple of 200, so that it splits evenly. */
 export type Sized = (full: number) => number;
@@ -29,12 +47,10 @@ export function readSize({ scale, storage }: { scale: string; storage: string })
 }
 
 export async function compareSized<const Row extends string>(
-  args: readonly string[],
+  values: SizedRunOptions,
   all: readonly Row[],
   body: (run: SizedRun<Row>) => Promise<void>,
 ): Promise<Comparison> {
-  const options = { rows: { type: "string" }, ...SIZE_OPTIONS, ...RUN_OPTIONS } as const;
-  const { values } = parseArgs({ args: [...args], options });
   const [sized, wanted] = [readSize(values), readRows(all, values.rows)];
   const wants = (row: Row): boolean => wanted.includes(row);
   return compareFresh(`one node, ${values.storage}`, values, (turn) =>
