@@ -50,6 +50,8 @@ export async function runMutants(options: MutantOptions): Promise<boolean> {
   const count = waiting.length;
   print(`${count} mutants, each within ${MUTANT_SEEDS_MAX} seeds of ${steps} steps:\n`);
   const [survivors, unfinished, stale]: [string[], string[], string[]] = [[], [], []];
+  // A broken simulation fails every seed, so its recorded seeds count only once one has passed unchanged.
+  const working = new Set<Hunt["kind"]>();
   let endMs = Number.POSITIVE_INFINITY;
   const isLate = (): boolean => performance.now() >= endMs;
   const follow = async (hunt: Hunt, build: PatchedBuild): Promise<void> => {
@@ -59,9 +61,11 @@ export async function runMutants(options: MutantOptions): Promise<boolean> {
     const { last, problem } = await runHunt(hunt, build, steps, isLate);
     if (last?.violation !== undefined) {
       const { message, property } = last.violation;
-      if (!hunt.isRecorded && !(await passesUnchanged(hunt.kind, last.seed, build, steps))) {
+      const isTrusted = hunt.isRecorded && working.has(hunt.kind);
+      if (!isTrusted && !(await passesUnchanged(hunt.kind, last.seed, build, steps))) {
         return void survivors.push(`UNPROVEN: ${name}: seed ${last.seed} fails without it too`);
       }
+      working.add(hunt.kind);
       print(`${name.padEnd(54)} seed ${String(last.seed).padEnd(4)} ${property}: ${message}`);
       if (options.isRecording === true) recordKillingSeed(name, last.seed);
       else if (!hunt.isRecorded) stale.push(`STALE: ${name}, now caught by seed ${last.seed}`);
