@@ -28,7 +28,9 @@ test("the examples of the docs compile and run against an install, and 100,000 c
   await node(ROOT, "tools/dist/src/release/stage-install.js", "--target", installed);
   const files = readdirSync(installed, { recursive: true, encoding: "utf8" });
   assert.deepEqual(
-    files.filter((path) => /\.map$|fastify\/(test|docs)$/.test(path)),
+    files.filter((path) =>
+      /\.map$|fastify\/(test|docs)$|grpc-js$|(yaml|migrate)\/.*\.d\.ts$/.test(path),
+    ),
     [],
   );
   assert.ok(files.includes("dist/node_modules/fastify/LICENSE"));

@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { publishedPackages } from "./published-packages.ts";
 import { stageEntries } from "./stage-entries.ts";
 import { stagePackage } from "./stage-package.ts";
+import { removeUnusedTypes } from "./unused-types.ts";
 
 interface Locked {
   readonly link?: boolean;
@@ -22,6 +23,10 @@ interface Locked {
 /** What nobody runs, by its path within a library, or within the scope of our packages. */
 const UNUSED_OF_LIBRARY =
   /^(node_modules|tests?|__tests__|docs?|examples?|bench(marks?)?|coverage|\.[^/\\]+)$|\.(map|md|markdown|tsbuildinfo)$|(?<!\.d)\.[cm]?ts$/i;
+/** Only `@caucus/rpc/testing` needs the first, and only a compiler of C++ the second. */
+const UNUSED_LIBRARIES: ReadonlySet<string> = new Set(["@grpc/grpc-js", "node-addon-api"]);
+/** Our declarations name the types of Node.js, which a user's project may lack. */
+const NODE_TYPES = "node_modules/@types/node";
 const LICENCE = /licen[cs]e|notice|copying/i;
 const UNUSED_OF_OURS = /\.map$|^[\w-]+.(src|testing)$|^(?!base|raft|chitchat)[\w-]+.dist.testing$/;
 
@@ -44,6 +49,7 @@ for (const path of librariesOf(folders, values.engines === true)) {
   cpSync(path, target, { recursive: true, filter });
 }
 await stageEntries(TARGET);
+removeUnusedTypes(TARGET);
 
 /** The installed folders of all that `users` depend on, directly or not. */
 function librariesOf(users: readonly string[], hasOptional: boolean): readonly string[] {
@@ -56,7 +62,7 @@ function librariesOf(users: readonly string[], hasOptional: boolean): readonly s
     const outer = user.lastIndexOf("/node_modules/");
     return outer < 0 ? `node_modules/${name}` : resolve(user.slice(0, outer), name);
   };
-  const found = new Set(users);
+  const found = new Set([...users, NODE_TYPES]);
   for (const user of found) {
     const {
       dependencies,
@@ -69,6 +75,7 @@ function librariesOf(users: readonly string[], hasOptional: boolean): readonly s
       ...peers,
       ...Object.keys({ ...dependencies, ...(hasOptional && optionalDependencies) }),
     ]) {
+      if (UNUSED_LIBRARIES.has(name)) continue;
       const path = resolve(user, name);
       if (packages[path]?.link !== true && existsSync(path)) found.add(path);
     }
