@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -33,14 +33,23 @@ const env = {
 
 test("from a git URL into a project: the command, the demo and the imports work", async (t) => {
   const project = projectOf(t);
-  await run(project, "npm", "install", URL, ...FOR_TESTS);
+  await run(project, "npm", "install", "--allow-git=all", URL, ...FOR_TESTS);
   await assertWorks(t, project, join(project, "node_modules/.bin/caucus"));
   await assertImportsWork(project);
 });
 
 test("from a git URL, globally", async (t) => {
   const project = projectOf(t);
-  await run(project, "npm", "install", "--global", "--prefix", join(project, "global"), URL);
+  await run(
+    project,
+    "npm",
+    "install",
+    "--allow-git=all",
+    "--global",
+    "--prefix",
+    join(project, "global"),
+    URL,
+  );
   await assertWorks(t, project, join(project, "global/bin/caucus"));
 });
 
@@ -52,6 +61,34 @@ test("from the archive that npm pack makes of a fresh clone", async (t) => {
   await run(project, "npm", "install", "--ignore-scripts", `./${archive.trim()}`, ...FOR_TESTS);
   await assertWorks(t, project, join(project, "node_modules/.bin/caucus"));
   await assertImportsWork(project);
+});
+
+const NEWEST_NEED = Number.parseInt(process.versions.node, 10) < 24 && "npm 12 needs Node.js 24";
+
+test("the README's commands work with npm 12 and pnpm 12", { skip: NEWEST_NEED }, async (t) => {
+  const [tools, clone] = [projectOf(t), join(projectOf(t), "clone")];
+  await run(tools, "npm", "install", "npm@12", "pnpm@12");
+  const shell = (cwd: string, line: string) =>
+    run(
+      cwd,
+      "sh",
+      "-c",
+      `export PATH=${tools}/node_modules/.bin:$PATH npm_config_prefix=$PWD/global; ${line}`,
+    );
+  assert.match(await shell(tools, "npm --version"), /^12\./);
+  const section = readFileSync(join(ROOT, "README.md"), "utf8").split("## Install")[1] ?? "";
+  const [pack = "", ...installs] = section.match(/^p?npm (pack|install|add) .*/gm) ?? [];
+  const fromGit = /`(npm install [^`]*)git\+URL`/.exec(section)?.[1] + URL;
+  assert.equal(installs.length, 3);
+  await run(tools, "git", "clone", ROOT, clone);
+  const archive = (await shell(clone, pack)).trim();
+  for (const line of [...installs, fromGit]) {
+    const project = projectOf(t);
+    copyFileSync(join(clone, archive), join(project, archive));
+    await shell(project, line);
+    const bin = line.includes("--global") ? "global/bin" : "node_modules/.bin";
+    await assertClusterRuns(t, project, join(project, bin, "caucus"));
+  }
 });
 
 async function assertWorks(t: TestContext, folder: string, caucus: string) {
@@ -73,9 +110,14 @@ async function assertWorks(t: TestContext, folder: string, caucus: string) {
     assert.match(await run(folder, caucus, "import", ...source), /^keys +1$/m);
     await stop();
   }
-  const port = await freePortRow(6);
+  const [port = 0] = await freePorts(1);
   const traced = await run(folder, process.execPath, ...bundleTrace(caucus, "traced", port));
   assert.deepEqual(bundlesIn(traced), ["node", "writer"]);
+  await assertClusterRuns(t, folder, caucus);
+}
+
+async function assertClusterRuns(t: TestContext, folder: string, caucus: string) {
+  const port = await freePortRow(6);
   const ports = [`--port-base=${port}`, `--etcd-port-base=${port + 3}`];
   const stop = start(t, folder, caucus, ["demo", ...ports]);
   await assertTakesWrite(folder, caucus, `127.0.0.1:${port}`);
