@@ -434,7 +434,7 @@ async function outlastsLeader() {
   ui.expectFailedRequests();
   other.expectFailedRequests();
   await leader.kill();
-  await ui.shows(/This node does not answer. What you see is old.*Healthy/s, "main.old");
+  await ui.shows(/This node does not respond. What you see is old.*Healthy/s, "main.old");
   await other.click("link", /^node \d$/, ".lost");
   await other.shows(
     new RegExp(
@@ -444,9 +444,9 @@ async function outlastsLeader() {
   );
   await other.click("link", "Operations");
   await other.click("button", "Remove…", "tr:has(.lead)");
-  await other.shows(/too few voters would answer/, "dialog");
+  await other.shows(/too few voters would respond/, "dialog");
   await leader.start();
-  await ui.shows(/^(?!.*does not answer).*Healthy/s, "main:not(.old)");
+  await ui.shows(/^(?!.*does not (answer|respond)).*Healthy/s, "main:not(.old)");
 }
 
 async function changesMembers() {

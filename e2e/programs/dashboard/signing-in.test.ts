@@ -104,9 +104,9 @@ test(
     await ui.click("link", "app/ prefix");
     await ui.shows(/^colour$/, ".long-list");
     await ui.click("link", "Cluster");
-    await ui.shows(/takes the right cluster:view/);
+    await ui.shows(/needs the permission cluster:view/);
     await ui.click("link", "Leases and locks");
-    await ui.shows(/takes the right leases:manage/);
+    await ui.shows(/needs the permission leases:manage/);
     await ui.click("link", "Services");
     await ui.click("link", "caucus 1 passing");
     await ui.shows(/Instance caucus/);

@@ -165,7 +165,7 @@ const BAD: readonly (readonly [string, RegExp])[] = [
   ["node_id = 1\nid = 1", /line 2: key id sets the same option as node_id on line 1/],
   [
     "[raft]\ngrpc_max_message_size = 5",
-    /line 2: key raft\.grpc_max_message_size is refused: messages between nodes have at most 1 MiB, so this limit is not needed; remove the line$/,
+    /line 2: key raft\.grpc_max_message_size is refused: messages between nodes have a fixed limit of 16 MiB; remove the line$/,
   ],
   [
     "[raft]\nelection_timeout_max = 3000\nelection_timeout_min = 1000",

@@ -35,7 +35,7 @@ export const HTTP_OPTIONS: NumberOptions<HttpLimits> = {
     default: 64,
     max: 100_000,
     unit: "clients",
-    doc: "The most clients that can follow /api/cluster/events at once; more get 503.",
+    doc: "The maximum number of clients that can follow /api/cluster/events at once; more get 503.",
   },
   eventPingMs: timeout(
     30_000,
@@ -45,13 +45,13 @@ export const HTTP_OPTIONS: NumberOptions<HttpLimits> = {
     default: 4_096,
     max: 1_000_000,
     unit: "connections",
-    doc: "The most open connections of HTTP clients. A further client replaces the connection that has been idle for longest; if none is idle, it gets 503. Connections between nodes don't count. The limit on open files can lower this.",
+    doc: "The maximum number of open HTTP connections. A further client replaces the connection that has been idle for longest; if none is idle, it gets 503. Connections between nodes don't count. The limit on open files can lower this.",
   },
   sniffTimeoutMs: timeout(
     5_000,
     "How long to wait for the first bytes of a connection, which tell HTTP from gRPC.",
   ),
-  headersTimeoutMs: timeout(10_000, "How long to wait for the whole head of a request."),
+  headersTimeoutMs: timeout(10_000, "How long to wait for all headers of a request."),
   requestTimeoutMs: timeout(30_000, "How long to wait for a whole request with its body."),
   connectionTimeoutMs: timeout(75_000, "Closes a connection after this time without traffic."),
   closeGraceMs: timeout(
@@ -60,7 +60,7 @@ export const HTTP_OPTIONS: NumberOptions<HttpLimits> = {
   ),
   slowRequestMs: timeout(
     500,
-    "Logs a warning for a request that takes this long, with where its time went.",
+    "Logs a warning for a request that takes this long, with a breakdown of its time.",
   ),
 };
 

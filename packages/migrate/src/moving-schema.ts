@@ -11,14 +11,14 @@ export const TARGET_SCHEMA = {
   dataDir: {
     type: "path",
     placeholder: "DIR",
-    doc: "With --from-etcd, --from-consul or a snapshot of etcd: the data directory of the first node, which must be empty or not exist.",
+    doc: "With --from-etcd, --from-consul or an etcd snapshot: the data directory of the first node, which must be empty or not exist.",
   },
   ...FIRST_NODE_SCHEMA,
   holdStateLevel: {
     type: "integer",
     ...HELD_LEVELS,
     defaultText: "the newest",
-    doc: "The state level of the new cluster. Its members need the same option to stay there.",
+    doc: "The state level of the new cluster. Its members need the same option to stay at that level.",
   },
 } as const satisfies AnySchema;
 
@@ -34,7 +34,7 @@ export const FROM_CONSUL_SCHEMA = {
   consulTokenFile: {
     ...FILE,
     defaultText: "CONSUL_HTTP_TOKEN_FILE, or else CONSUL_HTTP_TOKEN",
-    doc: "A file with a management token of Consul.",
+    doc: "A file with a Consul management token.",
   },
   consulCaFile: { ...FILE, defaultText: "the CAs of Node.js", doc: "The CA of Consul, as PEM." },
   consulCertFile: { ...FILE, doc: "A client certificate for Consul, as PEM." },
@@ -54,17 +54,17 @@ export const FROM_ETCD_SCHEMA = {
     type: "flag",
     settableBy: "flag",
     excludes: ["dryRun"],
-    doc: 'Copies while the clients of etcd work, and follows their changes. Once the writers have stopped, type "finish" or send SIGUSR2.',
+    doc: 'Copies while the etcd clients keep working, and follows their changes. Once the writers have stopped, type "finish" or send SIGUSR2.',
   },
   etcdCaFile: { ...FILE, defaultText: "the CAs of Node.js", doc: "The CA of etcd, as PEM." },
   etcdCertFile: { ...FILE, doc: "A client certificate for etcd, as PEM." },
   etcdKeyFile: { ...FILE, doc: "The private key of --etcd-cert-file." },
-  etcdUser: { type: "text", placeholder: "NAME", doc: "A user of etcd that may read all keys." },
+  etcdUser: { type: "text", placeholder: "NAME", doc: "An etcd user that may read all keys." },
   etcdPasswordFile: { ...FILE, doc: "A file with the password of --etcd-user." },
   etcdPassword: {
     type: "text",
     settableBy: "environment",
-    doc: "Instead of --etcd-password-file.",
+    doc: "The password itself, instead of --etcd-password-file.",
   },
 } as const satisfies AnySchema;
 

@@ -36,13 +36,13 @@ export const NODE_OPTIONS: NumberOptions<NodeLimits> = {
     default: 100_000,
     max: 1_000_000,
     unit: "watches",
-    doc: "The most watches of keys that can be open at once. Further clients must wait or use another node.",
+    doc: "The maximum number of open watches on this node. Further clients must wait or use another node.",
   },
   diskReserveBytes: {
     default: 0,
     min: 0,
     unit: "bytes",
-    doc: "Room that the node sets aside, so that deletes and compaction still work when its disk is full. 0 means an eighth of the file system, from 16 to 256 MiB.",
+    doc: "Disk space that the node reserves, so that deletes and compaction still work when its disk is full. 0 means an eighth of the file system, from 16 to 256 MiB.",
   },
 };
 

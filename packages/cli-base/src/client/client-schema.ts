@@ -28,7 +28,10 @@ export const CLIENT_SCHEMA = {
     doc: "HTTP addresses of one or more nodes of the cluster, tried in turn. With a CA or a credential, host:port means https. The environment variable CAUCUS_ENDPOINT sets another default.",
   },
   json: { type: "flag", doc: "Prints JSON for programs." },
-  timeoutMs: declared(CLIENT_OPTIONS.timeoutMs, "How long the command waits for answers in total."),
+  timeoutMs: declared(
+    CLIENT_OPTIONS.timeoutMs,
+    "How long the command waits for responses in total.",
+  ),
   profile: {
     type: "text",
     placeholder: "NAME",

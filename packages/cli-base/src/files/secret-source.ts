@@ -19,7 +19,7 @@ export const SECRET_SCHEMA = {
     type: "path",
     placeholder: "FILE",
     defaultText: `the variable ${SECRET_VARIABLE}, else the systemd credential ${CREDENTIAL}, else none`,
-    doc: "A file with the line that caucus secret create prints, or a folder that has it under the name secret. During a rotation it has two lines, of which the first is used and both are accepted.",
+    doc: "A file with the line that caucus secret create prints, or a folder that has it under the name secret. During a rotation the file has two lines: the node uses the first secret, and accepts both.",
   },
 } as const satisfies AnySchema;
 

@@ -26,7 +26,7 @@ export const FURTHER_KEYS: ReadonlyMap<string, string> = new Map([
 export const REFUSED_KEYS: ReadonlyMap<string, string> = new Map([
   [
     "raft.grpc_max_message_size",
-    "messages between nodes have at most 1 MiB, so this limit is not needed; remove the line",
+    "messages between nodes have a fixed limit of 16 MiB; remove the line",
   ],
 ]);
 

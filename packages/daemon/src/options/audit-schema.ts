@@ -17,13 +17,13 @@ export const AUDIT_SCHEMA = {
     choices: AUDIT_LEVELS,
     default: "admin",
     requires: ["auditFile"],
-    doc: "admin records refusals and administration. writes adds all writes, and reads adds reads too.",
+    doc: "What to record. admin records refused requests and administrative calls, writes adds all writes, and reads adds all reads too.",
   },
   auditRequired: {
     type: "flag",
     appliesTo: "member",
     requires: ["auditFile"],
-    doc: "Refuses administration with 503 unless its line is on the disk first. Keys are always served.",
+    doc: "Refuses an administrative call with 503 unless its audit record is on disk first. Requests for keys are always served.",
   },
   ...allDeclared(AUDIT_OPTIONS),
 } as const satisfies AnySchema;

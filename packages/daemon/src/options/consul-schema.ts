@@ -17,7 +17,7 @@ export const CONSUL_SCHEMA = {
     type: "text",
     placeholder: "1.N.N",
     default: CONSUL_DEFAULTS.version,
-    doc: "The version of Consul that clients are told. Nomad and others choose their features by it.",
+    doc: "The Consul version that the node reports to clients. Nomad and others choose their features by it.",
   },
   consulTokenInUrl: {
     type: "flag",
@@ -28,13 +28,13 @@ export const CONSUL_SCHEMA = {
     placeholder: "FILE",
     defaultText: "none",
     appliesTo: "agent",
-    doc: "On an agent with a secret: the token of those clients of Consul's API on loopback that show none. The file is read again every few seconds.",
+    doc: "With a secret: a file with the default token for Consul clients on loopback that send no token. The file is read again every few seconds.",
   },
   consulConfigDir: {
     type: "path",
     placeholder: "DIR",
     defaultText: "none",
-    doc: "A directory with Consul's files of services and checks, in HCL or JSON. It is read again on SIGHUP and on consul reload. Other settings in them are ignored, and named in the log.",
+    doc: "A directory with Consul's service and check definitions, in HCL or JSON. It is read again on SIGHUP and on consul reload. Other settings in them are ignored, and named in the log.",
   },
 } as const satisfies AnySchema;
 

@@ -15,7 +15,7 @@ export const ETCD_SCHEMA = {
     type: "address",
     defaultText: "none",
     appliesTo: "member",
-    doc: "The address on which a member serves the etcd v3 API: gRPC and its JSON gateway. TLS, rights, the rate limit and the most connections are as for HTTP.",
+    doc: "The address on which a member serves the etcd v3 API: gRPC and its JSON gateway. TLS, permissions, the rate limit and the connection limit are the same as for HTTP.",
   },
   ...withRules(
     { appliesTo: "member", requires: ["etcdAddr"] },
@@ -23,18 +23,18 @@ export const ETCD_SCHEMA = {
       etcdPublicAddr: {
         type: "address",
         defaultText: "--etcd-addr, with the host of --public-addr if that is given",
-        doc: "The address at which clients reach that API, as the list of members tells them.",
+        doc: "The address of the etcd API that the member list advertises to clients.",
       },
       etcdVersion: {
         type: "text",
         placeholder: "3.N.N",
         default: ETCD_VERSION,
-        doc: "The version of etcd that clients are told. They choose their features by it.",
+        doc: "The etcd version that the member reports to clients. They choose their features by it.",
       },
       etcdOpenMemberList: {
         type: "flag",
         default: false,
-        doc: "With a secret, tells the members' client addresses to clients without a credential. etcdctl 3.4 needs that for --user with --cluster.",
+        doc: "With a secret, serves the member list to unauthenticated etcd clients. etcdctl 3.4 needs that for --user with --cluster.",
       },
       etcdClientCertAuth: {
         type: "flag",
@@ -47,7 +47,7 @@ export const ETCD_SCHEMA = {
         placeholder: "ROLE",
         defaultText: "none",
         requires: ["clientCaFile"],
-        doc: "A role that every certificate from --client-ca-file has on the etcd port, from state level 11 on. With admin, they may do what an etcd without users allows.",
+        doc: "A role that every certificate from --client-ca-file has on the etcd port, from state level 11 on. With admin, such clients may do everything that an etcd without authentication allows.",
       },
       etcdAnonymousRole: {
         type: "text",
@@ -55,19 +55,19 @@ export const ETCD_SCHEMA = {
         defaultText: "none",
         excludes: ["etcdClientCertAuth", "clientCertAuth"],
         hint: "where clients need a certificate, use --etcd-certificate-role",
-        doc: "With a secret: the role of clients without a credential on the etcd port, from state level 11 on. They still need TLS.",
+        doc: "With a secret: the role of unauthenticated etcd clients, from state level 11 on. They still need TLS.",
       },
       etcdAuthTokenTtlMs: declared(
         AUTH_TOKEN_TTL_MS,
-        "How long the token lasts that a client of the etcd API gets for its password.",
+        "The lifetime of the token that an etcd client gets for its password.",
       ),
       etcdRequestBytesMax: declared(
         ETCD_OPTIONS.requestBytesMax,
-        "The largest request of the etcd API.",
+        "The maximum size of an etcd request.",
       ),
       etcdTxnOperationsMax: declared(
         ETCD_OPTIONS.txnOperationsMax,
-        "The most conditions, and the most operations in each branch, of a transaction of the etcd API.",
+        "The maximum number of conditions in an etcd transaction, and of operations in each of its branches.",
       ),
     },
   ),

@@ -7,7 +7,7 @@ export const GOSSIP_SCHEMA = {
     appliesTo: "agent",
     requires: ["seed"],
     hint: "it names the HTTP addresses of members",
-    doc: "Keeps an agent out of gossip. It then needs no UDP, and keeps one outgoing connection to a member. Use that behind NAT, and in fleets of more than a few hundred agents.",
+    doc: "Keeps an agent out of gossip. It then needs no UDP, and keeps one outgoing connection to a member. Use this option behind NAT, and in large fleets: gossip holds only about 700 nodes.",
   },
   gossipAddr: {
     type: "address",
@@ -29,14 +29,14 @@ export const GOSSIP_SCHEMA = {
   seed: {
     type: "address-list",
     aliases: ["seeds", "seed-gossip-addrs"],
-    doc: "Gossip addresses of other nodes, to find the cluster. Names are resolved again every minute. Without any, a node that uses one port for everything tries the addresses of --join. With --no-gossip: HTTP addresses of members.",
+    doc: "Gossip addresses of other nodes, to find the cluster. Names are resolved again every minute. Without seeds, a node that uses one port for everything tries the addresses of --join. With --no-gossip: HTTP addresses of members.",
   },
   gossipSeal: {
     type: "choice",
     choices: ["auto", "mixed", "off"],
     default: "auto",
     excludes: ["noGossip"],
-    doc: "With a secret: auto seals gossip as --security-mode says. off leaves it open to everybody, for clusters with nodes of the Rust library. mixed is the step between the two.",
+    doc: "With a secret: auto encrypts and authenticates gossip as --security-mode says. off leaves gossip open to everybody, for clusters with nodes of the Rust library. mixed is the step between the two.",
   },
   intervalMs: {
     ...declared(GOSSIP_OPTIONS.gossipIntervalMs, "The time between two rounds of gossip."),
@@ -53,7 +53,7 @@ export const GOSSIP_SCHEMA = {
   deadNodeGraceMs: {
     ...declared(
       GOSSIP_OPTIONS.deadNodeGraceMs,
-      "How long to remember a dead node. A cluster's agents and superseded starts are remembered for at most 15 minutes.",
+      "How long to remember a dead node. Agents, and the earlier runs of a restarted node, are remembered for at most 15 minutes.",
     ),
     excludes: ["noGossip"],
   },

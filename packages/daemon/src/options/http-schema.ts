@@ -15,7 +15,7 @@ export const HTTP_SCHEMA = {
   healthAddr: {
     type: "address",
     defaultText: "none",
-    doc: "The address of a second port that serves only health checks and metrics. They are answered quickly there even while thousands of clients connect to the other port.",
+    doc: "The address of a second port that serves only health checks and metrics. That port responds quickly even while thousands of clients connect to the other port.",
   },
   httpHosts: {
     type: "host-list",
@@ -31,7 +31,7 @@ export const HTTP_SCHEMA = {
     max: 1_000_000_000,
     unit: "requests",
     defaultText: "no limit",
-    doc: "The most requests that one client (an IPv4 address or an IPv6 /64 network) can send per window; more get 429. Requests for health and metrics, and agents' own calls, don't count.",
+    doc: "The maximum number of requests that one client (an IPv4 address or an IPv6 /64 network) can send per window; more get 429. Requests for health and metrics, and agents' own calls, don't count.",
   },
   rateLimitWindowMs: {
     type: "integer",

@@ -17,17 +17,21 @@ export const JWT_SCHEMA = {
     requires: ["jwtIssuer", "jwtAudience"],
     doc: "The keys of your identity provider: a JWK set, or public keys as PEM.",
   },
-  jwtIssuer: { type: "text", requires: ["jwtKeysFile"], doc: "What the claim iss must be." },
+  jwtIssuer: {
+    type: "text",
+    requires: ["jwtKeysFile"],
+    doc: "The required value of the iss claim.",
+  },
   jwtAudience: {
     type: "text",
     requires: ["jwtKeysFile"],
-    doc: "What the claim aud must be or contain. Give each cluster its own.",
+    doc: "The value that the aud claim must have or contain. Use a different audience for each cluster.",
   },
   jwtAlgorithms: {
     type: "choice-list",
     choices: JWT_ALGORITHMS,
     default: JWT_PUBLIC_ALGORITHMS,
-    doc: "The accepted signatures. HS256 needs a JWK set with nothing but shared keys.",
+    doc: "The accepted signature algorithms. HS256 needs a JWK set that has only shared keys.",
   },
   jwtRolesClaim: {
     type: "text",
@@ -36,7 +40,7 @@ export const JWT_SCHEMA = {
   },
   jwtRolesAsWords: {
     type: "flag",
-    doc: "Takes a text in that claim as several roles with spaces between them, as in scope and scp. Only for an issuer whose names never have spaces.",
+    doc: "Splits a string in the roles claim at its spaces, as for scope and scp. Use this only if the issuer's role names never contain spaces.",
   },
   ...allDeclared(JWT_OPTIONS),
 } as const satisfies AnySchema;

@@ -74,7 +74,7 @@ const IDENTITY_SCHEMA = {
     type: "integer",
     min: 1,
     max: Number.MAX_SAFE_INTEGER,
-    doc: "The label of this node, unique in its cluster; node_id in a configuration file. Without a label the node is an agent: it stores nothing, has no vote, forwards requests to a member, and runs health checks.",
+    doc: "The node id, unique in its cluster; node_id in a configuration file. Without an id the node is an agent: it stores nothing, has no vote, forwards requests to a member, and runs health checks.",
   },
   listen: {
     type: "address",
@@ -148,14 +148,14 @@ const CLUSTER_SCHEMA = {
     appliesTo: "member",
     excludes: ["bootstrap"],
     hint: "the first creates a cluster of several nodes, and the second one of a single node",
-    doc: "Creates a cluster once this many nodes see each other by gossip. The node with the lowest id asks the others. Must be more than half of the nodes that start together. Safe to use again after a node has lost its disk.",
+    doc: "Creates a cluster once this many nodes see each other by gossip. The node with the lowest id starts the cluster. The number must be more than half of the nodes that start together. Safe to use again after a node has lost its disk.",
   },
   zone: {
     type: "text",
     placeholder: "NAME",
     defaultText: "none",
     appliesTo: "member",
-    doc: "Names what can fail together with this member, such as eu-west-1a or a rack. Autopilot spreads the voters over the zones.",
+    doc: "The failure domain of this member, such as eu-west-1a or a rack. Autopilot spreads the voters over the zones.",
   },
   standby: {
     type: "flag",
@@ -169,11 +169,11 @@ const CLUSTER_SCHEMA = {
 const RAFT_LIMIT_SCHEMA = {
   compactionEntries: declared(
     RAFT_DRIVER_OPTIONS.compactionEntries,
-    "Compacts the log when it holds more applied entries than this.",
+    "Compacts the Raft log when it holds more applied entries than this.",
   ),
   compactionBytes: declared(
     RAFT_DRIVER_OPTIONS.compactionBytes,
-    "Compacts the log when its applied entries take more than this.",
+    "Compacts the Raft log when its applied entries take more bytes than this.",
   ),
   compactionKeepEntries: declared(
     RAFT_DRIVER_OPTIONS.compactionKeepEntries,
@@ -181,19 +181,19 @@ const RAFT_LIMIT_SCHEMA = {
   ),
   streamLogBytesMax: declared(
     RAFT_DRIVER_OPTIONS.streamLogBytesMax,
-    "While a snapshot is sent to a follower, the log is not compacted until it grows beyond this.",
+    "While a snapshot is sent to a follower, the Raft log is not compacted until it grows beyond this size.",
   ),
   uncommittedBytesMax: declared(
     RAFT_OPTIONS.uncommittedBytesMax,
-    "A leader refuses writes as overloaded when more than this is uncommitted or not yet on its own disk. The default shrinks with --memory-mb.",
+    "A leader refuses writes as overloaded when more bytes than this are uncommitted or not yet on its own disk. The default shrinks with --memory-mb.",
   ),
   proposalsMax: declared(
     RAFT_DRIVER_OPTIONS.proposalsMax,
-    "The most writes that can wait on this node at once; more are refused as overloaded.",
+    "The maximum number of writes that can wait on this node at once; more are refused as overloaded.",
   ),
   readersMax: declared(
     RAFT_DRIVER_OPTIONS.readersMax,
-    "The most linearizable reads that can wait on this node at once; more are refused as overloaded.",
+    "The maximum number of linearizable reads that can wait on this node at once; more are refused as overloaded.",
   ),
 } as const satisfies AnySchema;
 
@@ -204,7 +204,7 @@ const PROCESS_SCHEMA = {
     max: 10_000_000,
     unit: "MB",
     defaultText: "the limit of the container, if there is one",
-    doc: `The memory for which the node sizes its budgets, caches and threads: at least ${MEMORY_MB_MIN.member} for a member, and ${MEMORY_MB_MIN.agent} for an agent. All have their full size from ${FULL_MEMORY_MB} on, and without a limit. Half of what you give beyond that enlarges RocksDB's cache.`,
+    doc: `Scales the node's memory budgets, caches and threads; it is not a limit. It must be at least ${MEMORY_MB_MIN.member} for a member, and ${MEMORY_MB_MIN.agent} for an agent. All budgets have their full size from ${FULL_MEMORY_MB} on. Half of any excess enlarges RocksDB's cache.`,
   },
   logFile: {
     type: "path",

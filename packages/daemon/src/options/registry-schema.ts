@@ -9,26 +9,26 @@ export const REGISTRY_SCHEMA = {
   services: SERVICES_OPTION,
   nodeMeta: {
     type: "pair-list",
-    doc: "Facts about this node that consumers of the registry can select by, such as rack=r1.",
+    doc: "Metadata of this node that consumers of the registry can select by, such as rack=r1.",
   },
   agentTokenFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "none",
     appliesTo: "agent",
-    doc: "The agent's own token, with the right registry:node. With a secret, an agent takes part in the registry only if it has one. The file is read again every few seconds.",
+    doc: "A file with the agent's own token, which needs the permission registry:node. With a secret, an agent takes part in the registry only if it has one. The file is read again every few seconds.",
   },
   leaveOnStop: {
     type: "flag",
-    doc: "Remove this node and its instances from the registry when it stops. Otherwise a stop counts as a restart, and they stay for the grace.",
+    doc: "Removes this node and its instances from the registry when it stops. Otherwise a stop counts as a restart, and they stay for --restart-grace-ms.",
   },
   restartGraceMs: declared(
     { default: RESTART_GRACE_MS, min: 1, max: 3_600_000, unit: "ms" },
-    "For how long this node keeps its instances and Consul's sessions after an orderly stop. Nobody runs its checks meanwhile.",
+    "How long the registry keeps this node's instances and Consul sessions after a graceful stop. Their checks do not run meanwhile.",
   ),
   checkLinkLocal: {
     type: "flag",
-    doc: "Let checks go to link-local addresses, and to the known metadata services of clouds. Whoever registers a check can send requests to its target.",
+    doc: "Allows health checks to connect to link-local addresses and to the known cloud metadata services. Whoever registers a check can send requests to its target.",
   },
   checkNetworks: {
     type: "text-list",

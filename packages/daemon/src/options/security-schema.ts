@@ -15,18 +15,18 @@ export const SECURITY_SCHEMA = {
     type: "choice",
     choices: ["required", "mixed"],
     default: "required",
-    doc: "With a secret: required demands TLS, sealed gossip and credentials. mixed also accepts plain and anonymous traffic, so that a running cluster can be secured node by node.",
+    doc: "With a secret: required enforces TLS, encrypted gossip and credentials. mixed also accepts plain and anonymous traffic, so that a running cluster can be secured node by node.",
   },
   insecure: {
     type: "flag",
-    doc: "Allows a node without a secret to use addresses beyond loopback, or a directory that was imported from a guarded store. Whoever reaches the node can then read and change everything.",
+    doc: "Allows a node without a secret to use addresses beyond loopback, or a directory that was imported from a store with access control. Whoever reaches the node can then read and change everything.",
   },
   tlsCertFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "a certificate from the secret, for the node's addresses and --http-hosts",
     requires: ["tlsKeyFile"],
-    doc: "The certificate or chain that clients see, as PEM. Like all these files, it is read again when it changes.",
+    doc: "The certificate or chain that clients see, as PEM. Like all certificate files, it is read again when it changes.",
   },
   tlsKeyFile: {
     type: "path",
@@ -44,26 +44,26 @@ export const SECURITY_SCHEMA = {
   clientCertAuth: {
     type: "flag",
     requires: ["clientCaFile"],
-    doc: "Refuses clients without a certificate on the HTTP and etcd ports, whatever other credential they have.",
+    doc: "Enforces mTLS: refuses clients without a certificate on the HTTP and etcd ports, whatever other credential they have.",
   },
   clientCrlFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "none",
     requires: ["clientCaFile"],
-    doc: "Revocation lists for --client-ca-file, as PEM or DER. A list still counts after the date of its next update.",
+    doc: "Revocation lists for --client-ca-file, as PEM or DER. A list still applies after its next-update date.",
   },
   clientAllowedNames: {
     type: "host-list",
     requires: ["clientCaFile"],
-    doc: "A certificate from --client-ca-file counts only if it is valid for one of these DNS names or IPv4 addresses.",
+    doc: "A certificate from --client-ca-file is accepted only if it is valid for one of these DNS names or IPv4 addresses.",
   },
   peerCertFile: {
     type: "path",
     placeholder: "FILE",
     defaultText: "a certificate from the secret",
     requires: ["peerKeyFile", "peerCaFile", "peerAllowedNames"],
-    doc: "The certificate or chain with which this member proves itself to the others, both as server and as client. Either all members have one, or none.",
+    doc: "The certificate or chain with which this member authenticates to the others by mTLS, both as server and as client. Either all members have one, or none.",
   },
   peerKeyFile: {
     type: "path",

@@ -24,7 +24,7 @@ export function spareVoters(members: readonly Pick<Member, "answers" | "role">[]
 export function toleranceText(members: readonly Pick<Member, "answers" | "role">[]): string {
   const spare = spareVoters(members);
   if (spare < 0)
-    return `Writes stop until ${counted(-spare, "more voter answers", "more voters answer")}.`;
+    return `Writes stop until ${counted(-spare, "more voter responds", "more voters respond")}.`;
   return spare === 0
     ? "The next failure of a voter stops writes."
     : `The cluster survives ${counted(spare, "more failure")}.`;

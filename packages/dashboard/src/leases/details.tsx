@@ -186,7 +186,7 @@ export function LockView({
             <HeldKeys held={held} isKeyKnown={isKeyKnown} place={place} />
           ) : (
             <>
-              <Table label="Claims to the lock" columns={["Place", "Lease", "Value", "Token#"]}>
+              <Table label="Claims to the lock" columns={["Position", "Lease", "Value", "Token#"]}>
                 {claims.map(({ lease, token, value }, at) => (
                   <tr key={token}>
                     <th scope="row">

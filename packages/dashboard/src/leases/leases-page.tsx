@@ -56,9 +56,7 @@ export function LeasesPage({ query }: Route): VNode {
         </Panel>
         {isId && <LeaseView key={lease} id={lease} />}
         {lease !== "" && !isId && (
-          <Hint>
-            The id of a lease is a number, and that of a session a UUID. The list shows names.
-          </Hint>
+          <Hint>A lease id is a number, and a session id is a UUID. The list shows names.</Hint>
         )}
       </div>
     </div>

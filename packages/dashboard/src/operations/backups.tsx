@@ -51,8 +51,8 @@ export function Backups(): VNode {
           act={() => download(client).then(live.refresh)}
         >
           <p>
-            The file has every key, service and right as of now, and is not encrypted. The cluster
-            goes on meanwhile, and survives as many failures as before.
+            The file has every key, service and permission as of now, and is not encrypted. The
+            cluster goes on meanwhile, and survives as many failures as before.
           </p>
           <p>
             This page collects all of it before the browser saves it. For gigabytes, use{" "}

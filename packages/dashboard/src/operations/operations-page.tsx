@@ -85,7 +85,7 @@ function Afterwards({ members }: { readonly members: readonly Member[] }): VNode
 }
 
 function silence({ answers, id }: Member): string | undefined {
-  return answers ? undefined : `Node ${id} does not answer. Start it first.`;
+  return answers ? undefined : `Node ${id} does not respond. Start it first.`;
 }
 
 function HandOver({ member, members, onDone }: Change): VNode {
@@ -131,7 +131,7 @@ function Remove({ member, members, onDone }: Change): VNode {
   const rest = members.filter((each) => each !== member);
   const obstacle =
     spareVoters(rest) < 0
-      ? `Without node ${id}, too few voters would answer, and writes would stop. Add or start another one first.`
+      ? `Without node ${id}, too few voters would respond, and writes would stop. Add or start another one first.`
       : undefined;
   return (
     <Confirm

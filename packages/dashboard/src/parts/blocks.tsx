@@ -60,7 +60,8 @@ export function Gauge({
 export function Lacks({ right, what }: { readonly right: string; readonly what: string }): VNode {
   return (
     <Hint>
-      {what} takes the right <code>{right}</code>. Sign out, and sign in with a token that has it.
+      {what} needs the permission <code>{right}</code>. Sign out, and sign in with a token that has
+      it.
     </Hint>
   );
 }

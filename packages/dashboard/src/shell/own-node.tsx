@@ -55,7 +55,7 @@ export function useOwnNode(): OwnNode {
 export function LostNotice({ node: { heardAtMs, others } }: { readonly node: OwnNode }): VNode {
   return (
     <div class="notice bad lost" role="alert">
-      <strong>This node does not answer.</strong> What you see is old
+      <strong>This node does not respond.</strong> What you see is old
       {heardAtMs !== undefined && `, from ${moment(heardAtMs)}`}. The page goes on by itself when
       the node is back.
       {others.length > 0 && " Or open another member:"}

@@ -34,7 +34,7 @@ export const JWT_OPTIONS: NumberOptions<JwtLimits> = {
     min: 10,
     max: 3_600_000,
     unit: "ms",
-    doc: "How often the keys are read. The JWTs of a removed key end within this time.",
+    doc: "How often --jwt-keys-file is read again. JWTs that were signed with a removed key are refused within this time.",
   },
   jwtLifetimeMsMax: {
     default: 86_400_000,
@@ -42,7 +42,7 @@ export const JWT_OPTIONS: NumberOptions<JwtLimits> = {
     unit: "ms",
     doc: "Refuses a JWT that expires further ahead than this, because a single JWT can't be revoked.",
   },
-  jwtCachedMax: { default: 10_000, max: 1_000_000, doc: "How many verified JWTs are remembered." },
+  jwtCachedMax: { default: 10_000, max: 1_000_000, doc: "How many verified JWTs are cached." },
 };
 
 /** Why a JWT is refused. Only `jwt_expired` and `jwt_busy` are meant for its sender. */

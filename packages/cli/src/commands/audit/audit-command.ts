@@ -22,19 +22,19 @@ const VERIFY_SCHEMA = {
     type: "integer",
     settableBy: "flag",
     defaultText: "the member that the last line names",
-    doc: "The node whose log this must be.",
+    doc: "The id of the node that must have written the log.",
   },
   from: {
     type: "integer",
     settableBy: "flag",
     placeholder: "SEQ",
     defaultText: "the first line that the node has not deleted itself",
-    doc: "Says that you have deleted the lines before this one on purpose.",
+    doc: "Confirms that you have deleted the lines before this sequence number on purpose.",
   },
   offline: {
     type: "flag",
     settableBy: "flag",
-    doc: "Asks no cluster. Then a cut end, or a chain that was made anew, is not found.",
+    doc: "Does not contact the cluster. The command then can't detect a truncated log, or one that was rewritten whole.",
   },
   ...CLIENT_SCHEMA,
 } as const satisfies AnySchema;
@@ -45,7 +45,7 @@ const VERIFY = defineCommand({
   name: "audit verify",
   summary: "finds lines of an audit log that were removed, altered or added",
   about: [
-    "Follows the chain of hashes through FILE and its rotated forms, and compares it with the hash that the member has stored in the cluster. Needs the right cluster:view. Exits with 1 if anything is wrong.",
+    "Follows the chain of hashes through FILE and its rotated forms, and compares it with the hash that the member has stored in the cluster. Needs the permission cluster:view. Exits with 1 if anything is wrong.",
   ],
   positionals: [{ name: "FILE", doc: "The --audit-file of a member, or a copy of it." }],
   schema: VERIFY_SCHEMA,

@@ -19,7 +19,7 @@ import { USER_COMMAND } from "./user-commands.ts";
 
 const WHOAMI = defineCommand({
   name: "auth whoami",
-  summary: "shows whom the cluster takes you for",
+  summary: "shows your user and its roles",
   about: ["Shows the user of your credential, its roles, and when the credential expires."],
   schema: CLIENT_SCHEMA,
   async run(flags, context) {
@@ -45,12 +45,12 @@ const CAN = defineCommand({
   positionals: [
     {
       name: "ACTION",
-      doc: "With KEY: read, write, delete or lock. Without: a right, such as metrics.",
+      doc: "With KEY: read, write, delete or lock. Without KEY: a permission, such as metrics.",
     },
     { name: "KEY", doc: "The key; it need not exist.", optional: true },
   ],
   schema: {
-    prefix: { type: "flag", settableBy: "flag", doc: "Asks about all keys that begin with KEY." },
+    prefix: { type: "flag", settableBy: "flag", doc: "Checks all keys that begin with KEY." },
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [action, key]) {
@@ -99,7 +99,7 @@ const SETTINGS_COMMAND: CliCommand = defineCommand({
 
 export const AUTH_COMMAND: CliCommand = defineCommandGroup({
   name: "auth",
-  summary: "says who may do what: token, role, user, quota, settings, whoami, can",
+  summary: "manages access control (RBAC): token, role, user, quota, settings, whoami, can",
   about: [
     "Whoever has the secret of the cluster is root: give --secret-file to create the first token. See docs/operating/access.md.",
   ],

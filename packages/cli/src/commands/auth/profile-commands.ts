@@ -27,7 +27,7 @@ const NAME = { name: "NAME", doc: "The name of the profile." } as const;
 
 const SET = defineCommand({
   name: "profile set",
-  summary: "tries an address, a CA and a credential, and saves them under a name",
+  summary: "tests an address, a CA and a credential, and saves them as a profile",
   about: [
     "Saves --endpoint, --ca-pin and the paths of the given files, if the cluster accepts them. Credentials in the environment are not saved. To change one option of a profile, also give --profile NAME.",
   ],
@@ -89,7 +89,7 @@ const LIST = defineCommand({
 const DELETE = defineCommand({
   name: "profile delete",
   summary: "deletes a profile",
-  about: ["The files that it names are kept, and its token stays valid."],
+  about: ["The files that the profile names are kept, and its token stays valid."],
   positionals: [NAME],
   schema: {},
   async run(_flags, { environment }, [name = ""]) {

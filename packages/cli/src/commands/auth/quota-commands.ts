@@ -14,7 +14,10 @@ import type { QuotaView } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { limitOption } from "./auth-text.ts";
 
-const PREFIX = { name: "PREFIX", doc: "The quota counts the keys that begin with this." } as const;
+const PREFIX = {
+  name: "PREFIX",
+  doc: "The quota applies to the keys that begin with this prefix.",
+} as const;
 
 function printQuotas(
   context: CommandContext,
@@ -35,8 +38,10 @@ function printQuotas(
 
 const SET = defineChange({
   name: "auth quota set",
-  summary: "limits what the keys with a prefix may take",
-  about: ["Writes beyond the quota are refused. Whatever does not raise a sum is always allowed."],
+  summary: "limits the number and size of the keys with a prefix",
+  about: [
+    "Writes beyond the quota are refused. A write that does not increase the usage is always allowed.",
+  ],
   positionals: [PREFIX],
   schema: {
     bytesMax: limitOption("The size of the keys and their current values."),
@@ -59,7 +64,7 @@ const SET = defineChange({
 const LIST = defineCommand({
   name: "auth quota list",
   summary: "lists the quotas",
-  about: ["Shows how much of each quota is taken."],
+  about: ["Shows how much of each quota is used."],
   schema: CLIENT_SCHEMA,
   run: async (flags, context) =>
     printQuotas(context, flags, await clientOf(flags).auth.listQuotas()),
@@ -68,7 +73,7 @@ const LIST = defineCommand({
 const DELETE = defineChange({
   name: "auth quota delete",
   summary: "removes a quota",
-  about: ["Its keys are kept. Prints the remaining quotas."],
+  about: ["The keys of the prefix are kept. Prints the remaining quotas."],
   positionals: [PREFIX],
   schema: CLIENT_SCHEMA,
   run: async (flags, context, [prefix = ""]) =>
@@ -79,7 +84,7 @@ export const QUOTA_COMMAND: CliCommand = defineCommandGroup({
   name: "auth quota",
   summary: "manages the quotas of prefixes: set, list, delete",
   about: [
-    "A quota holds for the whole cluster, whoever writes. Limits of users belong to their roles.",
+    "A quota applies to the whole cluster, whoever writes. To limit a user, set limits in its role.",
   ],
   commands: [SET, LIST, DELETE],
 });

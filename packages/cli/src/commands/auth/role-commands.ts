@@ -27,7 +27,7 @@ const SET = defineChange({
     NAME,
     {
       name: "PERMISSION",
-      doc: "VERBS=KEY or VERBS=PREFIX*, with some of the verbs read, write, delete and lock, or with register and discover for services of that name. Or a right, such as cluster:view; caucus auth role list shows all of them, at the role admin.",
+      doc: "VERBS=KEY or VERBS=PREFIX*, with some of the verbs read, write, delete and lock, or with register and discover for services of that name. Or a permission, such as cluster:view; caucus auth role list shows all permissions under the role admin.",
       optional: true,
       isRest: true,
     },
@@ -91,7 +91,9 @@ const LIST = defineCommand({
 const DELETE = defineChange({
   name: "auth role delete",
   summary: "deletes a role",
-  about: ["Tokens and users keep its name, which means nothing until the role is set again."],
+  about: [
+    "Tokens and users keep the name of the role, but it grants nothing until the role is created again.",
+  ],
   positionals: [NAME],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [name = ""]) {
@@ -104,7 +106,7 @@ export const ROLE_COMMAND: CliCommand = defineCommandGroup({
   name: "auth role",
   summary: "manages roles: set, list, delete",
   about: [
-    "A role allows verbs on keys, and gives rights apart from keys. Everything else is refused.",
+    "A role grants verbs on keys, and permissions such as cluster:view. Everything else is refused.",
   ],
   commands: [SET, LIST, DELETE],
 });

@@ -31,14 +31,14 @@ const CREATE = defineChange({
       required: true,
       settableBy: "flag",
       aliases: ["role"],
-      doc: "Its roles, separated by commas; caucus auth role list shows all.",
+      doc: "The roles of the token, separated by commas; caucus auth role list shows all.",
     },
     ttl: {
       type: "text",
       settableBy: "flag",
       placeholder: "TIME",
       defaultText: "90d",
-      doc: "The time until it expires, such as 45s, 30m, 12h or 7d; or never, as for an agent.",
+      doc: "The time until the token expires, such as 45s, 30m, 12h or 7d; or never, as for an agent.",
     },
     ...CLIENT_SCHEMA,
   },
@@ -68,7 +68,7 @@ function ttlOf(text: string | undefined): number | "never" | undefined {
 const LIST = defineCommand({
   name: "auth token list",
   summary: "lists the tokens, and when each was last used",
-  about: ["The last use is right to within an hour. Expired tokens are listed for a week."],
+  about: ["The time of the last use is accurate to an hour. Expired tokens are listed for a week."],
   schema: CLIENT_SCHEMA,
   async run(flags, context) {
     const tokens = await clientOf(flags).auth.listTokens();
@@ -88,9 +88,11 @@ const REVOKE = defineChange({
   name: "auth token revoke",
   summary: "revokes a token",
   about: [
-    "It can write nothing after the revision that is printed, and its streams end within a second.",
+    "The token can write nothing after the revision that is printed, and its streams end within a second.",
   ],
-  positionals: [{ name: "ID", doc: "As caucus auth token list shows it; not the token itself." }],
+  positionals: [
+    { name: "ID", doc: "The id that caucus auth token list shows, not the token itself." },
+  ],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [id = ""]) {
     const receipt = await clientOf(flags).auth.revokeToken(id);

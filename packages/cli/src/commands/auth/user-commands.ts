@@ -22,7 +22,7 @@ const USER = { name: "USER", doc: "user:NAME, token:NAME, jwt:SUBJECT or cert:NA
 
 const SET = defineChange({
   name: "auth user set",
-  summary: "gives a user further roles, or locks it out",
+  summary: "grants a user more roles, or disables the user",
   about: [
     "Replaces what was set for this user before, except its password. A client certificate gets its roles only in this way.",
   ],
@@ -46,7 +46,7 @@ const SET = defineChange({
 
 const LIST = defineCommand({
   name: "auth user list",
-  summary: "lists the users that were given roles or locked out",
+  summary: "lists the users that were granted roles or disabled",
   about: ["Users that have only the roles of their token or JWT are not listed."],
   schema: CLIENT_SCHEMA,
   async run(flags, context) {
@@ -70,9 +70,9 @@ const LIST = defineCommand({
 
 const DELETE = defineChange({
   name: "auth user delete",
-  summary: "forgets what was set for a user",
+  summary: "deletes the settings of a user",
   about: [
-    "This ends its password. It does not end its other credentials; caucus auth user set USER --disabled does.",
+    "This deletes the user's password. Its other credentials stay valid; to block them, use caucus auth user set USER --disabled.",
   ],
   positionals: [USER],
   schema: CLIENT_SCHEMA,
@@ -89,7 +89,7 @@ const PASSWORDS_COMMAND: CliCommand = defineChange({
   name: "auth user passwords",
   summary: "sets or removes the passwords of users, from a file",
   about: [
-    "Each line is NAME:PASSWORD, for a user that was made as user:NAME by caucus auth user set, by etcdctl or by an import. All that follows the name and its colon is the password; if nothing does, the password is removed. A new password ends the sign-ins of its user.",
+    "Each line is NAME:PASSWORD, for a user that was made as user:NAME by caucus auth user set, by etcdctl or by an import. All that follows the name and its colon is the password; if nothing does, the password is removed. A new password invalidates the tokens that the user got for the old one.",
     "If a line could mean two users, such as system and system:master, nothing is changed: write its name as JSON, in double quotes. Lines that begin with # and name no user are comments.",
   ],
   positionals: [{ name: "FILE", doc: "The file with the lines, or - for standard input." }],
@@ -131,7 +131,7 @@ export const USER_COMMAND: CliCommand = defineCommandGroup({
   name: "auth user",
   summary: "manages users: set, passwords, list, delete",
   about: [
-    "A user is what stays when a credential is renewed. It need not be created, except for a password.",
+    "A user is the identity behind a credential, and stays the same when the credential is renewed. You need to create a user only to give it a password.",
   ],
   commands: [SET, PASSWORDS_COMMAND, LIST, DELETE],
 });

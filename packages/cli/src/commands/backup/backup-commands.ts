@@ -66,8 +66,8 @@ export const BACKUP_COMMAND: CliCommand = defineCommand({
   otherWords: ["snapshot"],
   summary: "saves a backup of a running cluster",
   about: [
-    "Saves keys, leases, locks, rights and policies as they were at one revision, with every write that was acknowledged before. The node compares the keys with a second member. Needs the right backup.",
-    "FILE is replaced only by a whole and verified backup. Anything less ends with an error. The timeout is for the backup to begin. While it has its default value, the command also waits up to five minutes for a large deletion to end.",
+    "Saves keys, leases, locks, permissions and policies as they were at one revision, with every write that was acknowledged before. The node compares the keys with a second member. Needs the permission backup.",
+    "FILE is replaced only by a complete, verified backup; otherwise the command fails. The timeout limits the wait for the backup to begin. With the default timeout, the command also waits up to five minutes for a large deletion to end.",
     "See also caucus backup verify, show and status, and caucus restore.",
   ],
   positionals: [{ name: "FILE", doc: "Where to save it, or - for standard output." }],
@@ -75,7 +75,7 @@ export const BACKUP_COMMAND: CliCommand = defineCommand({
     local: {
       type: "flag",
       settableBy: "flag",
-      doc: "Takes what one node has, even without a leader. The backup says how old that is.",
+      doc: "Backs up the local state of one node, even without a leader. The backup records how old that state is.",
     },
     ...CLIENT_SCHEMA,
   },
@@ -163,7 +163,7 @@ function unwritable(what: string, thrown: unknown): never {
 
 export const VERIFY_COMMAND: CliCommand = defineCommand({
   name: "backup verify",
-  summary: "checks that a backup is whole and undamaged",
+  summary: "checks that a backup is complete and undamaged",
   about: [
     "Checks all checksums and counts, and decodes every record. If anything is wrong, says at which offset and why. Needs no cluster and no secret.",
   ],
@@ -204,7 +204,7 @@ async function rehearse(
 export const SHOW_COMMAND: CliCommand = defineCommand({
   name: "backup show",
   summary: "prints where and when a backup was made",
-  about: ["Reads only the manifest. Whether the rest is there, caucus backup verify says."],
+  about: ["Reads only the manifest. To check the rest of the file, use caucus backup verify."],
   positionals: [BACKUP_FILE],
   schema: { json: CLIENT_SCHEMA.json },
   async run(flags, context, [file = ""]) {
@@ -217,7 +217,7 @@ export const SHOW_COMMAND: CliCommand = defineCommand({
 export const BACKUP_STATUS_COMMAND: CliCommand = defineCommand({
   name: "backup status",
   summary: "says when the last backups were made, and where the newest is",
-  about: ["Needs the right cluster:view. Exits with 1 while scheduled backups are failing."],
+  about: ["Needs the permission cluster:view. Exits with 1 while scheduled backups are failing."],
   schema: CLIENT_SCHEMA,
   async run(flags, context) {
     const status = await clientOf(flags).backupStatus();

@@ -20,19 +20,24 @@ const PROBE_MS = 1_000;
 
 export const RECOVER_COMMAND: CliCommand = defineCommand({
   name: "recover",
-  summary: "makes a new cluster of one stopped node, when the majority is gone for good",
+  summary:
+    "disaster recovery: makes a new cluster from one stopped node, when the majority is lost",
   about: [
-    "The last resort: if a majority can still be started, do that instead. Says what this node has and what may be lost. With --unsafe, it then asks for a sentence on standard input, and makes the node the only member of a cluster with a new id.",
-    "The old data is kept in a folder of the directory, so its disk needs room for a second copy.",
+    "The last resort: if a majority can still be started, do that instead. Says what this node has and what may be lost. With --unsafe, the command then reads a confirmation from standard input, and makes the node the only member of a cluster with a new id.",
+    "The old data is kept in a folder of the directory, so its disk needs free space for a second copy.",
   ],
   schema: {
     dataDir: {
       type: "path",
       placeholder: "DIR",
       required: true,
-      doc: "The data directory of the survivor.",
+      doc: "The data directory of the surviving node.",
     },
-    unsafe: { type: "flag", settableBy: "flag", doc: "Without this, nothing is changed." },
+    unsafe: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Performs the recovery. Without this option, nothing is changed.",
+    },
     revokeTokens: REVOKE_TOKENS,
   },
   async run(flags, context) {

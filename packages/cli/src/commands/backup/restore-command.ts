@@ -16,7 +16,7 @@ import { summaryText } from "./backup-text.ts";
 export const REVOKE_TOKENS = {
   type: "flag",
   settableBy: "flag",
-  doc: "Revokes all tokens. Otherwise, a token whose revocation is lost becomes valid again.",
+  doc: "Revokes all tokens. Otherwise, a token whose revocation is missing from the restored data becomes valid again.",
 } as const;
 
 export const RESTORE_COMMAND: CliCommand = defineCommand({

@@ -137,7 +137,7 @@ const DEMOTE: CliCommand = defineChange({
   name: "cluster demote",
   summary: "makes a voter a learner",
   about: [
-    "Takes the vote from a member, which can be the leader. It goes on receiving all data. Autopilot may give the vote to a spare, but not back to this node until it is readmitted. Afterwards, caucus cluster explain says which failures the cluster survives.",
+    "Turns a voter, which can be the leader, into a learner. The member still receives all data. Autopilot may give the vote to a spare learner, but not back to this node until it is readmitted. Afterwards, caucus cluster explain says which failures the cluster survives.",
   ],
   positionals: [ID],
   schema: VOTER_SCHEMA,
@@ -201,7 +201,7 @@ const EXPLAIN: CliCommand = defineCommand({
   name: "cluster explain",
   summary: "explains who leads, who votes, and what happens if a node fails",
   about: [
-    "Explains why there is or isn't a leader, why each non-voter does not vote, what would happen if the answering node failed now, and what an upgrade is waiting for.",
+    "Explains why there is or isn't a leader, why each non-voter does not vote, what would happen if the responding node failed now, and what an upgrade is waiting for.",
   ],
   schema: CLIENT_SCHEMA,
   async run(flags, context) {

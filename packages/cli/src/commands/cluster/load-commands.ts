@@ -16,11 +16,16 @@ export const TOP_COMMAND: CliCommand = defineCommand({
   name: "top",
   summary: "shows the callers and prefixes with the most traffic",
   about: [
-    "Sums the last 10 to 20 seconds of all members and APIs. A caller is a user, or else an address. A call counts under its first key. TIME adds up the durations of calls. caucus throttle slows a caller down.",
+    "Sums the last 10 to 20 seconds of all members and APIs. A caller is a user, or the IP address of a client without one. A call is attributed to its first key. TIME adds up the durations of calls. caucus throttle slows a caller down.",
   ],
   schema: {
     sort: { type: "choice", choices: SORTS, default: "calls", doc: "The column to sort by." },
-    depth: { type: "integer", max: 3, default: 2, doc: "The folders in a prefix." },
+    depth: {
+      type: "integer",
+      max: 3,
+      default: 2,
+      doc: "How many levels of a key, separated by /, count as its prefix.",
+    },
     limit: { ...LIMIT, default: 10 },
     ...CLIENT_SCHEMA,
   },
@@ -75,7 +80,12 @@ export const USAGE: CliCommand = defineCommand({
   ],
   positionals: [{ name: "PREFIX", doc: "Default: all keys.", optional: true }],
   schema: {
-    depth: { type: "integer", max: 3, default: 1, doc: "The folders below the prefix." },
+    depth: {
+      type: "integer",
+      max: 3,
+      default: 1,
+      doc: "How many levels below the prefix to show, separated by /.",
+    },
     limit: { ...LIMIT, default: 20 },
     ...CLIENT_SCHEMA,
     timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, default: 60_000 },

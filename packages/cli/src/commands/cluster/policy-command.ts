@@ -28,7 +28,7 @@ export const POLICY_COMMAND: CliCommand = defineChange({
       choices: ["on", "off"],
       settableBy: "flag",
       defaultText: "unchanged",
-      doc: "Whether a leader that is far away, or starved of processor time, hands over to a quicker voter.",
+      doc: "Whether a leader that is far from the other members, or short of processor time, hands over leadership to a faster voter.",
     },
     readmit: {
       type: "text",

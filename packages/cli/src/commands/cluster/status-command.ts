@@ -23,12 +23,12 @@ export const STATUS_SCHEMA = {
   ...CLIENT_SCHEMA,
   endpoint: {
     ...CLIENT_SCHEMA.endpoint,
-    doc: "HTTP addresses of one or more nodes. The first one that answers lists the members, which are then asked too. The environment variable CAUCUS_ENDPOINT sets another default.",
+    doc: "HTTP addresses of one or more nodes. The first node that responds lists the members, which are then queried too. The environment variable CAUCUS_ENDPOINT sets another default.",
   },
   timeoutMs: {
     ...CLIENT_SCHEMA.timeoutMs,
     default: 2_000,
-    doc: "How long to wait for the answer of each node.",
+    doc: "How long to wait for the response of each node.",
   },
 } as const satisfies AnySchema;
 

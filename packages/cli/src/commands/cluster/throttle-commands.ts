@@ -13,7 +13,7 @@ import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/inte
 import type { ThrottleView } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 
-const CALLER = { name: "CALLER", doc: "As caucus top shows it." } as const;
+const CALLER = { name: "CALLER", doc: "The user or address, as caucus top shows it." } as const;
 
 function printThrottles(
   context: CommandContext,
@@ -29,7 +29,7 @@ const SET = defineChange({
   name: "throttle set",
   summary: "slows a caller down",
   about: [
-    "Calls beyond the rate wait for up to a second, and are refused if that is not enough. An address stands only for its calls without a user.",
+    "Calls beyond the rate wait for up to a second, and are refused if that is not enough. A throttle on an address applies only to its unauthenticated calls.",
   ],
   positionals: [CALLER],
   schema: {
@@ -57,7 +57,7 @@ const SET = defineChange({
 const LIST = defineCommand({
   name: "throttle list",
   summary: "lists the callers that are slowed down",
-  about: ["Shows the rate that each has at a member."],
+  about: ["Shows the rate that each caller is allowed at each member."],
   schema: CLIENT_SCHEMA,
   run: async (flags, context) =>
     printThrottles(context, flags, await clientOf(flags).listThrottles()),
@@ -65,7 +65,7 @@ const LIST = defineCommand({
 
 const DELETE = defineChange({
   name: "throttle delete",
-  summary: "gives a caller its full speed back",
+  summary: "removes the throttle of a caller",
   about: ["Prints the remaining throttles."],
   positionals: [CALLER],
   schema: CLIENT_SCHEMA,
@@ -77,7 +77,7 @@ export const THROTTLE_COMMAND: CliCommand = defineCommandGroup({
   name: "throttle",
   summary: "slows callers down: set, list, delete",
   about: [
-    "A throttle holds in all APIs until it is deleted. It spares renewals, heartbeats and the calls of operators, such as these.",
+    "A throttle applies to all APIs until it is deleted. It exempts lease renewals, heartbeats and administrative calls, such as these commands.",
   ],
   commands: [SET, LIST, DELETE],
 });

@@ -25,12 +25,12 @@ export const PORT_SCHEMA = {
   etcdPortBase: {
     ...FIRST_PORT,
     defaultText: `${ETCD_PORT_BASE}, or any free ports if one is taken or --port-base is changed`,
-    doc: "The same for their etcd API.",
+    doc: "The first of the ports for the nodes' etcd API.",
   },
   dnsPortBase: {
     ...FIRST_PORT,
     defaultText: `${DNS_PORT_BASE}, or any free ports if one is taken or --port-base is changed`,
-    doc: "The same for DNS.",
+    doc: "The first of the ports for the nodes' DNS.",
   },
 } as const satisfies AnySchema;
 

@@ -20,7 +20,7 @@ const DOCTOR_SCHEMA = {
     type: "path",
     placeholder: "DIR",
     settableBy: "flag",
-    doc: "Checks this data directory, and no cluster.",
+    doc: "Checks this data directory instead of a running cluster.",
   },
   strict: {
     type: "flag",

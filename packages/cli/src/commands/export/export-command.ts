@@ -21,8 +21,8 @@ export const EXPORT_COMMAND: CliCommand = defineCommand({
   otherWords: ["dump"],
   summary: "prints the keys of a prefix as NDJSON, for caucus import",
   about: [
-    "Prints keys with their values and flags as they were at one revision, one JSON object per line. Keys with a lease, such as those of locks, and keys that a session of Consul will delete, are left out: their copies would never expire.",
-    "This is no backup: it has neither history nor users nor checksums. It is complete only if the command exits with 0.",
+    "Prints keys with their values and flags as they were at one revision, one JSON object per line. Keys with a lease, such as those of locks, and keys that a Consul session will delete, are left out: their copies would never expire.",
+    "An export is not a backup: it has no history, users or checksums. It is complete only if the command exits with 0.",
   ],
   schema: {
     prefix: {
@@ -32,7 +32,10 @@ export const EXPORT_COMMAND: CliCommand = defineCommand({
       defaultText: "all keys",
       doc: "Only keys that start with this text.",
     },
-    revision: revisionOption("Exports the state of that moment.", "the latest revision"),
+    revision: revisionOption(
+      "Exports the keys as they were at this revision or time.",
+      "the latest revision",
+    ),
     backup: BACKUP_OPTION,
     ...CLIENT_SCHEMA,
     json: { type: "flag", doc: "Changes nothing: the output is always JSON." },

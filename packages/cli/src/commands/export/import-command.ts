@@ -69,13 +69,13 @@ const IMPORT_SCHEMA = {
     choices: ["auto", ...FORMATS],
     default: "auto",
     settableBy: "flag",
-    doc: "With auto, the first three are known by their content, and the others by the name of the file.",
+    doc: "The format of the input. With auto, exports of Caucus, etcd and Consul are recognized by their content, and other formats by the name of the file.",
   },
   prefix: {
     type: "text",
     isKey: true,
     settableBy: "flag",
-    doc: "Puts this before every key, as it is: config/ needs its slash.",
+    doc: "Prepends this text to every key. No slash is added, so write config/ rather than config.",
   },
   existing: {
     type: "choice",
@@ -88,13 +88,13 @@ const IMPORT_SCHEMA = {
   dryRun: {
     type: "flag",
     settableBy: "flag",
-    doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line. For a whole store, it lists all that does not fit, stays behind or will differ.",
+    doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line. For a whole store, it lists everything that does not fit, is not copied, or will differ.",
   },
   ...FENCE_SCHEMA,
   ...CLIENT_SCHEMA,
   timeoutMs: {
     ...CLIENT_SCHEMA.timeoutMs,
-    doc: "How long to wait for each transaction, or each answer of etcd or Consul.",
+    doc: "How long to wait for each transaction, or for each response from etcd or Consul.",
   },
   ...FROM_ETCD_SCHEMA,
   ...FROM_CONSUL_SCHEMA,
@@ -106,13 +106,13 @@ type ImportFlags = FlagsOf<typeof IMPORT_SCHEMA>;
 export const IMPORT_COMMAND: CliCommand = defineCommand({
   name: "import",
   otherWords: ["load"],
-  summary: "writes the keys of an export of Caucus, etcd or Consul, or of .env, JSON or YAML",
+  summary: "imports keys from an export or from .env, JSON or YAML; migrates from etcd or Consul",
   about: [
     'Reads lines such as {"key":"a","value":"1"} (ndjson), the output of etcdctl get -w json, consul kv export or /v1/kv/?recurse, or a file of settings. Nested names are joined with /, and values are stored as they are written.',
     "Everything is checked before anything is written; only ndjson from a pipe is checked as it is read.",
     `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done: stop the programs that own the keys first. If it fails, it says how far it came, and can be repeated with --existing keep.`,
-    "With --from-etcd, it moves a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and the command can be repeated. It exits with 11 if etcd was written to meanwhile.",
-    "With --data-dir, FILE is a snapshot of etcd, perhaps compressed with gzip, or the data directory of a stopped member. Users, roles and passwords move from both, and from a running etcd if it is asked as root. The import prints the command that starts the new node.",
+    "With --from-etcd, the command migrates a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and the command can be repeated. It exits with 11 if etcd was written to meanwhile.",
+    "With --data-dir, FILE is an etcd snapshot, perhaps compressed with gzip, or the data directory of a stopped member. Users, roles and passwords are copied from both, and from a running etcd if you connect as root. The import prints the command that starts the new node.",
     "--from-consul does the same for Consul. It copies the keys with their flags, the ACLs with the secrets of their tokens, and the nodes that run no agent with their services and checks, and lists what it leaves behind.",
   ],
   positionals: [{ name: "FILE", doc: FILE_DOC, optional: true }],

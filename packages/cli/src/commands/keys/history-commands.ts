@@ -33,7 +33,7 @@ export const WATCH: CliCommand = defineCommand({
   name: "kv watch",
   otherWords: ["follow", "tail"],
   summary: "prints changes of keys as they happen",
-  about: ["Runs until it is stopped, and misses nothing when nodes fail.", LINES],
+  about: ["Runs until it is stopped, and misses no change when nodes fail.", LINES],
   positionals: [
     {
       name: "PREFIX",
@@ -44,11 +44,15 @@ export const WATCH: CliCommand = defineCommand({
   schema: {
     exact: { type: "flag", settableBy: "flag", doc: "Watches only the key PREFIX itself." },
     revision: revisionOption(
-      "The first revision whose changes are printed, or the time after which they are.",
+      "The first revision whose changes are printed, or the time after which changes are printed.",
       "the next revision",
       "from",
     ),
-    previous: { type: "flag", settableBy: "flag", doc: "Also prints what each key had before." },
+    previous: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Also prints the previous value of each key.",
+    },
     ...CLIENT_SCHEMA,
   },
   run: (flags, context, [prefix = ""]) =>
@@ -140,7 +144,9 @@ type RetentionFlags = FlagsOf<typeof RETENTION_SCHEMA>;
 export const RETENTION: CliCommand = defineChange({
   name: "kv retention",
   summary: "shows or changes how much history is kept",
-  about: ["What exceeds any of the limits is compacted, but never the last five minutes."],
+  about: [
+    "History beyond any of the limits is compacted, but the last five minutes are always kept.",
+  ],
   schema: RETENTION_SCHEMA,
   isChange: setsLimit,
   async run(flags, context) {

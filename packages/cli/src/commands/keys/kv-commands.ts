@@ -29,7 +29,10 @@ const READ_SCHEMA = {
     settableBy: "flag",
     doc: "Reads only what this node has applied, which is faster but can be stale. The default is a linearizable read.",
   },
-  revision: revisionOption("Reads the past: what was there then.", "the latest revision"),
+  revision: revisionOption(
+    "Reads the keys as they were at this revision or time.",
+    "the latest revision",
+  ),
   ...CLIENT_SCHEMA,
 } as const satisfies AnySchema;
 

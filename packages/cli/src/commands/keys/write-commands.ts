@@ -60,12 +60,12 @@ const WRITE_SCHEMA = {
   session: {
     type: "integer",
     settableBy: "flag",
-    doc: "An id from caucus session open. The write then counts once, however often it is repeated.",
+    doc: "An id from caucus session open. The write is then idempotent: it takes effect once, however often it is repeated.",
   },
   sequence: {
     type: "integer",
     settableBy: "flag",
-    doc: "With --session: the number of the write, counted from 1. A repetition has the same one.",
+    doc: "With --session: the number of the write, counted from 1. A retry must use the same number.",
   },
   ...CLIENT_SCHEMA,
 } as const satisfies AnySchema;
@@ -112,7 +112,7 @@ export const PUT: CliCommand = defineCommand({
   otherWords: ["set", "write"],
   summary: "sets a key",
   about: [
-    "Sets a key. Returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1.5 MiB. A key that you may read keeps the flags that Consul's API shows, except with --ttl.",
+    "Sets a key. Returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1.5 MiB. If you may read the key, it keeps its Consul flags, except with --ttl.",
   ],
   positionals: [
     KEY,
@@ -184,13 +184,13 @@ export const DELETE: CliCommand = defineCommand({
     prefix: {
       type: "flag",
       settableBy: "flag",
-      doc: "Deletes all keys that start with KEY in one revision, and says how many. None is no error.",
+      doc: "Deletes all keys that start with KEY in one revision, and prints how many. It is not an error if no key matches.",
     },
     inPieces: {
       requires: ["prefix"],
       type: "flag",
       settableBy: "flag",
-      doc: "Deletes up to 1,000 keys in each revision, so that other writes go on, and fewer if the disks lack space. Shows its progress, and needs the right to read the keys. Keys that are written meanwhile may stay.",
+      doc: "Deletes up to 1,000 keys in each revision, so that other writes go on, and fewer if the disks lack space. Shows its progress, and needs the permission to read the keys. Keys that are written meanwhile may stay.",
     },
     ...WRITE_SCHEMA,
   },

@@ -23,9 +23,14 @@ const GRANT = defineChange({
   name: "lease grant",
   otherWords: ["create"],
   summary: "grants a lease, and prints its id",
-  about: ["Give it keys with caucus kv put --lease ID, and renew it with caucus lease keep-alive."],
+  about: [
+    "Attach keys to the lease with caucus kv put --lease ID, and renew it with caucus lease keep-alive.",
+  ],
   positionals: [
-    { name: "TTL", doc: "How long it lives unless it is renewed, such as 1500ms, 30s, 5m or 1h." },
+    {
+      name: "TTL",
+      doc: "How long the lease lives unless it is renewed, such as 1500ms, 30s, 5m or 1h.",
+    },
   ],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [ttl = ""]) {
@@ -40,11 +45,11 @@ const KEEP_ALIVE = defineChange({
   otherWords: ["renew", "keepalive"],
   summary: "renews a lease until it is stopped",
   about: [
-    "When this is stopped, the lease ends after its time to live. Exits with 12 if the lease is lost before.",
+    "Once this command is stopped, the lease expires after its time to live. Exits with 12 if the lease is lost earlier.",
   ],
   positionals: [ID],
   schema: {
-    once: { type: "flag", settableBy: "flag", doc: "Renews it once, and exits." },
+    once: { type: "flag", settableBy: "flag", doc: "Renews the lease once, and exits." },
     ...CLIENT_SCHEMA,
   },
   run: (flags, context, [text = ""]) =>
@@ -120,7 +125,9 @@ const SHOW = defineCommand({
 
 export const LEASE_COMMAND: CliCommand = defineCommandGroup({
   name: "lease",
-  summary: "lets keys die with their owner: grant, keep-alive, revoke, list, show",
-  about: ["A lease lives for as long as somebody renews it. Then its keys are deleted."],
+  summary: "manages leases, whose keys expire with them: grant, keep-alive, revoke, list, show",
+  about: [
+    "A lease lives for as long as a client renews it. When it expires, its keys are deleted.",
+  ],
   commands: [GRANT, KEEP_ALIVE, REVOKE, LIST, SHOW],
 });

@@ -60,7 +60,7 @@ async function isInside(client: Client, environment: Environment, name: string):
 const NAME = { name: "NAME", doc: "1 to 1,024 bytes of UTF-8." } as const;
 const COMMAND = {
   name: "COMMAND",
-  doc: "A program and its arguments. Default: print the token, and hold on until a signal comes.",
+  doc: "A program and its arguments. Default: print the fencing token, and hold the lock until a signal arrives.",
   optional: true,
   isRest: true,
 } as const;
@@ -79,12 +79,12 @@ const LOCK_SCHEMA = {
     ...TIME,
     ...TTL_RANGE,
     default: LOCK_TTL_MS,
-    doc: "How long others wait if this process dies or hangs.",
+    doc: "How long the lock stays held if this process dies or hangs.",
   },
   waitMs: {
     ...TIME,
     defaultText: "for ever",
-    doc: "How long to wait for others before exiting with 11. With 0, it only tries.",
+    doc: "How long to wait for the lock before exiting with 11. With 0, the command tries only once.",
   },
   graceMs: {
     ...TIME,
@@ -94,7 +94,7 @@ const LOCK_SCHEMA = {
   observe: {
     type: "flag",
     settableBy: "flag",
-    doc: "Takes no part, but prints the holder now and after each change.",
+    doc: "Does not compete, but prints the current holder, and each new one.",
   },
   ...CLIENT_SCHEMA,
 } as const satisfies AnySchema;
@@ -117,7 +117,10 @@ export const ELECT_COMMAND: CliCommand = defineCommand({
   name: "elect",
   otherWords: ["campaign", "election"],
   summary: "runs a command while leading an election, or observes who leads",
-  about: ["An election is a lock whose holder tells others a value.", ...ABOUT_COMMAND],
+  about: [
+    "An election is a lock whose holder publishes a value, such as its address.",
+    ...ABOUT_COMMAND,
+  ],
   positionals: [
     NAME,
     {

@@ -18,7 +18,9 @@ const OPEN = defineChange({
 const CLOSE = defineChange({
   name: "session close",
   summary: "closes a session",
-  about: ["Its writes are refused from then on. Exits with 8 if the session does not exist."],
+  about: [
+    "Writes in the session are refused from then on. Exits with 8 if the session does not exist.",
+  ],
   positionals: [{ name: "ID", doc: "What caucus session open has printed." }],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [id = ""]) {
@@ -31,7 +33,7 @@ const CLOSE = defineChange({
 
 export const SESSION_COMMAND: CliCommand = defineCommandGroup({
   name: "session",
-  summary: "makes repeated writes count once: open, close",
+  summary: "makes retried writes idempotent: open, close",
   about: [
     "Give caucus kv put, delete and txn the options --session ID --sequence N, with N counted from 1. If one exits with 6 or 9, run it again with the same N: it takes effect once, and prints its first result.",
   ],

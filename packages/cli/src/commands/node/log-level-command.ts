@@ -20,7 +20,10 @@ export const LOG_LEVEL_COMMAND: CliCommand = defineChange({
   positionals: [{ name: "LEVEL", doc: `One of ${ALLOWED}.`, optional: true }],
   schema: {
     ...CLIENT_SCHEMA,
-    endpoint: { ...CLIENT_SCHEMA.endpoint, doc: "HTTP addresses of the nodes. All are asked." },
+    endpoint: {
+      ...CLIENT_SCHEMA.endpoint,
+      doc: "HTTP addresses of the nodes. The command contacts all of them.",
+    },
   },
   isChange: (_, [level]) => level !== undefined,
   async run(flags, context, [level], sources) {

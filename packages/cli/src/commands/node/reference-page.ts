@@ -30,7 +30,7 @@ expanded. Every file that Caucus parses may be UTF-8, or UTF-16 with a byte orde
 unless it says "a number".
 
 - \`CAUCUS_LOG\` is short for \`CAUCUS_LOG_LEVEL\`.
-- \`CAUCUS_NODE_ID\` is refused, because it could mean the label or the gossip name: use \`CAUCUS_ID\` or
+- \`CAUCUS_NODE_ID\` is refused, because it could mean the node id or the gossip name: use \`CAUCUS_ID\` or
   \`CAUCUS_NODE_NAME\`.
 - An unknown \`CAUCUS_\` variable causes a warning. It stops a command only if it is a near miss, like
   \`CAUCUS_DATADIR\`, or names an option that must be a flag. Those that Kubernetes sets for a service are ignored.
@@ -111,7 +111,7 @@ function furtherKeys(groups: readonly OptionGroup[]): readonly string[] {
     ),
     ...[...REFUSED_KEYS].map(([key, reason]) => `| \`${key}\` | refused: ${reason} |`),
     "",
-    "In a configuration file, `node_id` is the label, an integer. The flag `--node_id` is `node_name` here.",
+    "In a configuration file, `node_id` is the node id of `--id`, an integer. The flag `--node_id` is `node_name` here.",
     "",
   ];
 }

@@ -35,7 +35,7 @@ export const REJOIN_COMMAND: CliCommand = defineCommand({
   name: "rejoin",
   summary: "removes the data of a stopped node, so that it rejoins as a learner",
   about: [
-    "For a node that refuses to start because its disk is damaged or was restored from an old copy, or that created a second cluster after it lost its disk. Removes the node's data and gives it a new identity under its old label. When you start it again, it rejoins its cluster and copies everything from the other nodes.",
+    "For a node that refuses to start because its disk is damaged or was restored from an old copy, or that created a second cluster after it lost its disk. Removes the node's data and gives it a new identity under its old node id. When you start it again, it rejoins its cluster and copies everything from the other nodes.",
     "Use this only while a majority of the voters is healthy: data that only this node had is lost.",
   ],
   schema: REJOIN_SCHEMA,

@@ -14,7 +14,7 @@ export const INVITE_COMMAND: CliCommand = defineChange({
       type: "integer",
       defaultText: "an hour",
       unit: "ms",
-      doc: "Time until it expires: from a second to a week.",
+      doc: "Time until the invitation expires: from a second to a week.",
     },
     ...CLIENT_SCHEMA,
   },

@@ -28,9 +28,9 @@ const CREATE_COMMAND: CliCommand = defineCommand({
 
 const AGENT_COMMAND: CliCommand = defineCommand({
   name: "secret agent",
-  summary: "prints the weaker secret for nodes that only gossip",
+  summary: "prints the weaker secret for agents",
   about: [
-    "Prints one line for each secret of the cluster. With it, a node can gossip and recognize the members, but it can't become a member or root.",
+    "Prints one line for each secret of the cluster. With it, an agent can gossip and verify the members, but it can't become a member or root.",
   ],
   schema: SECRET_SCHEMA,
   async run(flags, { environment, stdout }) {
@@ -44,7 +44,9 @@ const AGENT_COMMAND: CliCommand = defineCommand({
 const CA_COMMAND: CliCommand = defineCommand({
   name: "secret ca",
   summary: "prints the CA certificate with which clients verify the nodes",
-  about: ["Prints one certificate for each secret, as PEM. They are public. No node is asked."],
+  about: [
+    "Prints one certificate for each secret, as PEM. The certificates are public. The command contacts no node.",
+  ],
   schema: {
     ...SECRET_SCHEMA,
     pin: { type: "flag", settableBy: "flag", doc: "Prints the value for --ca-pin instead." },

@@ -19,7 +19,7 @@ export const SECRET_STATUS_COMMAND: CliCommand = defineCommand({
   name: "secret status",
   summary: "shows which secrets each node has, and which step is safe now",
   about: [
-    "Asks every member, and takes from gossip and the registry what the live agents have. Use it between the steps of a rotation, and while you secure a running cluster. The exit code is 11 as long as you must wait.",
+    "Queries every member, and reads the secrets of the live agents from gossip and the registry. Use it between the steps of a rotation, and while you secure a running cluster. The exit code is 11 as long as you must wait.",
   ],
   schema: CLIENT_SCHEMA,
   async run(flags, { stdout }) {

@@ -24,14 +24,16 @@ const TARGET = {
     doc: "The node that has the instance.",
   },
 } as const;
-const REASON = { reason: { ...TEXT, doc: "Why, for the history." } } as const;
+const REASON = {
+  reason: { ...TEXT, doc: "The reason, which the history of the service records." },
+} as const;
 
 const REGISTER = defineChange({
   name: "service register",
   otherWords: ["add", "create"],
   summary: "registers an instance, which stays until it is deregistered",
   about: [
-    "Replaces an instance with the same id on that node. With a check, it is critical until that passes.",
+    "Replaces an instance with the same id on that node. An instance with a check is critical until the check passes.",
   ],
   positionals: [NAME],
   schema: { ...TARGET, ...INSTANCE_SCHEMA, ...CLIENT_SCHEMA },
@@ -65,7 +67,7 @@ const DEREGISTER = defineChange({
   otherWords: ["remove", "delete"],
   summary: "removes an instance",
   about: [
-    "Exits with 8 if the node has no such instance. One that sends heartbeats registers itself again.",
+    "Exits with 8 if the node has no such instance. An instance that sends heartbeats registers itself again.",
   ],
   positionals: [NAME],
   schema: { ...TARGET, ...REASON, ...CLIENT_SCHEMA },
@@ -87,7 +89,7 @@ const MAINTENANCE = defineChange({
   positionals: [{ ...NAME, optional: true }],
   schema: {
     ...TARGET,
-    wholeNode: { ...FLAG, doc: "In place of NAME: all instances of --node." },
+    wholeNode: { ...FLAG, doc: "Applies to all instances of --node, instead of the service NAME." },
     end: { ...FLAG, excludes: ["reason"], doc: "Ends the maintenance." },
     ...REASON,
     ...CLIENT_SCHEMA,
@@ -122,9 +124,9 @@ const REMOVE_NODE = defineChange({
   name: "service remove-node",
   summary: "removes a node from the registry, with its instances",
   about: [
-    "It is meant for a node that is gone for good. It does not change the members of the cluster.",
+    "Use this command for a node that will not return. It does not change the members of the cluster.",
   ],
-  positionals: [{ name: "NODE", doc: "As caucus service nodes lists it." }],
+  positionals: [{ name: "NODE", doc: "The name of the node, as caucus service nodes lists it." }],
   schema: { ...REASON, ...CLIENT_SCHEMA },
   async run(flags, context, [node = ""]) {
     const receipt = await clientOf(flags).services.removeNode(node, { reason: flags.reason });

@@ -17,20 +17,28 @@ export const INSTANCE_SCHEMA = {
     ...TEXT,
     placeholder: "HOST",
     defaultText: "that of the node, which must then be on the host of the first endpoint",
-    doc: "The host name or IP address at which others reach it.",
+    doc: "The host name or IP address at which clients reach the instance.",
   },
   tag: { ...TAGS, doc: "A tag that consumers can select by." },
-  meta: { type: "pair-list", settableBy: "flag", doc: "Facts for consumers, such as version=2." },
-  weight: { ...INTEGER, max: 65_535, default: 1, doc: "Its share of the traffic." },
+  meta: {
+    type: "pair-list",
+    settableBy: "flag",
+    doc: "Metadata of the instance, such as version=2.",
+  },
+  weight: { ...INTEGER, max: 65_535, default: 1, doc: "The instance's share of the traffic." },
   http: { ...TEXT, placeholder: "URL", doc: "A check: the node must get 2xx from this URL." },
-  tcp: { ...TEXT, placeholder: "HOST:PORT", doc: "A check: this must accept a connection." },
+  tcp: {
+    ...TEXT,
+    placeholder: "HOST:PORT",
+    doc: "A check: this address must accept a TCP connection.",
+  },
   grpc: { ...TEXT, placeholder: "HOST:PORT[/SERVICE]", doc: "A check by gRPC's health protocol." },
   intervalMs: {
     ...INTEGER,
     min: 100,
     unit: "ms",
     defaultText: "10000 ms",
-    doc: "How often those checks run.",
+    doc: "How often the HTTP, TCP and gRPC checks run.",
   },
 } as const satisfies AnySchema;
 

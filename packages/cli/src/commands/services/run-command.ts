@@ -30,7 +30,7 @@ const RUN_SCHEMA = {
     min: 1_000,
     unit: "ms",
     default: 10_000,
-    doc: "It is critical after so long without a heartbeat.",
+    doc: "The instance becomes critical after this long without a heartbeat.",
   },
   ...CLIENT_SCHEMA,
 } as const satisfies AnySchema;

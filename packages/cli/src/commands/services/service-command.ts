@@ -40,7 +40,9 @@ const SHOW = defineCommand({
   name: "service show",
   otherWords: ["get", "discover", "history"],
   summary: "shows the instances of a service, and when and why they came, failed and left",
-  about: ["Exits with 8 if it shows no instance. The history needs a member; the rest does not."],
+  about: [
+    "Exits with 8 if it shows no instance. The history needs a reachable member, while an agent can show the instances by itself.",
+  ],
   positionals: [NAME],
   schema: {
     available: { ...FLAG, doc: "Only instances that should get traffic." },

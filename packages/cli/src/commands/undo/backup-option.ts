@@ -7,7 +7,7 @@ export const BACKUP_OPTION: PathOption = {
   settableBy: "flag",
   placeholder: "FILE",
   defaultText: "the cluster's own history",
-  doc: "Reads the past from this backup, or from standard input for -. It is verified whole first. The keys that are asked for are unpacked into a private folder of TMPDIR.",
+  doc: "Reads the old keys from this backup, or from standard input for -. The whole backup is verified first. The requested keys are unpacked into a private folder of TMPDIR.",
 };
 
 interface SourceOptions {

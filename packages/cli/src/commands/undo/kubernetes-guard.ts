@@ -15,7 +15,7 @@ import {
 export const CONTROLLERS_STOPPED_OPTION: Pick<FlagOption, "doc" | "settableBy" | "type"> = {
   type: "flag",
   settableBy: "flag",
-  doc: "Confirms that Kubernetes' controller manager and operators are stopped. Objects with owners, and encrypted ones, are written only then.",
+  doc: "Confirms that Kubernetes' controller manager and operators are stopped. Objects with owners, and encrypted ones, are written only with this option.",
 };
 
 export const STOP_CONTROLLERS =

@@ -39,8 +39,8 @@ function selectionOf(prefix: string, { exact }: SpanFlags): Selection {
 type Line = Omit<RevisionChanges, "changes"> & RevisionChanges["changes"][number];
 
 const SPAN_SCHEMA = {
-  since: revisionOption("Lists the changes after this.", "all that are kept"),
-  until: revisionOption("Lists the changes up to this.", "the latest revision"),
+  since: revisionOption("Lists the changes after this revision or time.", "all that are kept"),
+  until: revisionOption("Lists the changes up to this revision or time.", "the latest revision"),
   exact: EXACT,
   backup: BACKUP_OPTION,
   ...CLIENT_SCHEMA,
@@ -54,7 +54,7 @@ export const CHANGES: CliCommand = defineCommand({
   otherWords: ["log", "blame"],
   summary: "lists when the keys of a prefix were changed, and by whom",
   about: [
-    "Each line has the revision, the time, the user, what happened and the key; the oldest comes first. Users are known in a cluster with a secret, and seeing them takes the right cluster:operate. What is not known is shown as -.",
+    "Each line has the revision, the time, the user, what happened and the key; the oldest comes first. Users are known in a cluster with a secret, and seeing them needs the permission cluster:operate. What is not known is shown as -.",
   ],
   positionals: [PREFIX],
   schema: SPAN_SCHEMA,
@@ -92,17 +92,18 @@ export const CHANGES: CliCommand = defineCommand({
 export const DIFF: CliCommand = defineCommand({
   name: "kv diff",
   otherWords: ["compare"],
-  summary: "compares the keys of a prefix with their past",
+  summary: "compares the keys of a prefix with an earlier revision",
   about: [
     "Prints a line for each key that was created, changed or deleted. Long values are cut around their first difference; --json prints both in full, one object per line.",
   ],
   positionals: [PREFIX],
   schema: {
-    since: revisionOption("The past to compare with.", "the last revision of --backup", "revision"),
-    until: revisionOption(
-      "The state of the cluster that is compared with it.",
-      "the latest revision",
+    since: revisionOption(
+      "The earlier revision or time to compare with.",
+      "the last revision of --backup",
+      "revision",
     ),
+    until: revisionOption("The later revision or time of the comparison.", "the latest revision"),
     exact: EXACT,
     backup: BACKUP_OPTION,
     ...CLIENT_SCHEMA,

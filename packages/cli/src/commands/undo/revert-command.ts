@@ -40,12 +40,16 @@ interface Run extends Planning {
 }
 
 const REVERT_SCHEMA = {
-  to: revisionOption("The past to go back to.", "the last revision of --backup", "revision"),
+  to: revisionOption(
+    "The revision or time to revert to.",
+    "the last revision of --backup",
+    "revision",
+  ),
   backup: BACKUP_OPTION,
   otherCluster: {
     type: "flag",
     settableBy: "flag",
-    doc: "Takes a backup of another cluster, such as the one that this one was restored from.",
+    doc: "Accepts a backup of another cluster, such as the one that this one was restored from.",
   },
   all: { type: "flag", settableBy: "flag", doc: "Reverts all keys, instead of a PREFIX." },
   exact: { type: "flag", settableBy: "flag", doc: "Reverts only the key PREFIX itself." },
@@ -61,7 +65,7 @@ const REVERT_SCHEMA = {
     doc: "Writes each key in a revision of its own, which Kubernetes needs. Keys below /registry/ get that anyway.",
   },
   dryRun: { type: "flag", settableBy: "flag", doc: "Prints every step, and writes nothing." },
-  yes: { type: "flag", settableBy: "flag", doc: "Does not ask." },
+  yes: { type: "flag", settableBy: "flag", doc: "Does not ask for confirmation." },
   planDir: {
     type: "path",
     settableBy: "flag",
@@ -83,11 +87,11 @@ type RevertFlags = FlagsOf<typeof REVERT_SCHEMA>;
 export const REVERT: CliCommand = defineCommand({
   name: "kv revert",
   otherWords: ["undo", "rollback"],
-  summary: "makes the keys of a prefix equal to their past",
+  summary: "reverts the keys of a prefix to an earlier revision",
   about: [
-    "Shows what it would do, and asks. Then it makes ordinary writes under your rights, so watchers see them, and they can be reverted too. Keys get their old values and flags.",
+    "Shows its plan, and asks for confirmation. It then makes ordinary writes with your permissions, so watchers see them, and they can be reverted too. Keys get their old values and flags.",
     "Stop the programs that own the keys first. Many keys take several transactions, so those programs could act on a revert that is half done, or go on with what they have cached.",
-    "It leaves keys with a lease or a lock, and keys that have changed since it looked, and lists them. It exits with 11 if a key has changed, was permanent and is not restored, or would be deleted by Kubernetes.",
+    "The command skips and lists keys with a lease or a lock, and keys that have changed since it made its plan. It exits with 11 if a key has changed, was permanent and is not restored, or would be deleted by Kubernetes.",
     "After an interruption, the same command resumes its plan, if it still means the same revision and backup. Otherwise --resume does.",
   ],
   positionals: [

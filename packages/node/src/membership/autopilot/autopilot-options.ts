@@ -15,7 +15,7 @@ export const AUTOPILOT_OPTIONS: NumberOptions<AutopilotConfig> = {
     default: 10_000,
     max: DAY_MS,
     unit: "ms",
-    doc: "How long the leader must not have heard from a member before a node with an empty disk can take over its label.",
+    doc: "How long the leader must not have heard from a member before a node with an empty disk can take over its node id.",
   },
   deadVoterAfterMs: {
     default: 300_000,
