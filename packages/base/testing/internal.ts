@@ -9,4 +9,5 @@ export {
 } from "./etcd-process.ts";
 export { installed, needs } from "./programs.ts";
 export { SCALE, scaled } from "./scale.ts";
+export { steadyTime } from "./steady-time.ts";
 export { TcpBalancer } from "./tcp-balancer.ts";

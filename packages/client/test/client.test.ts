@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterBody, StoredBody } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { createClient } from "../src/client.ts";
+import { pause } from "../src/requests/scope.ts";
 import { deadEndpoint, type FakeReply, startFakeNode } from "./fake-node.ts";
 
 const WRITTEN: FakeReply = { body: { success: true, revision: 7, index: 12, term: 3 } };
@@ -103,7 +103,7 @@ describe("failing writes", () => {
 
   it("does not make a certain refusal uncertain by one more attempt that has no time", async () => {
     await using slow = await startFakeNode(async () => {
-      await sleep(600);
+      await pause(600);
       return refused(503, "no_leader", NOT_APPLIED);
     });
     await using hung = await startFakeNode(() => "hang");

@@ -1,4 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { steadyTime } from "@caucus/base/testing/internal";
+import { clock } from "../src/requests/clock.ts";
 
 export interface SeenRequest {
   readonly method: string;
@@ -22,7 +24,7 @@ export interface FakeAnswer {
 /** "hang" never responds; "cut" closes the connection once the request has arrived. */
 export type FakeReply = FakeAnswer | "hang" | "cut";
 
-/** Starts a node that responds with whatever `reply` returns. */
+/** Starts a node that responds with whatever `reply` returns. Time is steady while it runs. */
 export async function startFakeNode(
   reply: (request: SeenRequest) => FakeReply | Promise<FakeReply>,
 ): Promise<FakeNode> {
@@ -36,13 +38,29 @@ export async function startFakeNode(
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const address = server.address();
   const port = typeof address === "object" && address !== null ? address.port : 0;
+  const time = steadyClientTime();
   return {
     endpoint: `http://127.0.0.1:${port}`,
     seen,
     async [Symbol.asyncDispose](): Promise<void> {
+      using _time = time;
       const closed = new Promise((resolve) => server.close(resolve));
       server.closeAllConnections();
       await closed;
+    },
+  };
+}
+
+/** The client has taken the real clocks when it was loaded. */
+function steadyClientTime(): Disposable {
+  const [time, before] = [steadyTime(), { ...clock }];
+  clock.monotonicMs = () => performance.now();
+  clock.wallMs = () => Date.now();
+  clock.after = (delayMs, run) => setTimeout(run, delayMs);
+  return {
+    [Symbol.dispose]() {
+      Object.assign(clock, before);
+      time[Symbol.dispose]();
     },
   };
 }

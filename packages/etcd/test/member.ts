@@ -1,7 +1,9 @@
 /** Whole members in this process, with memory storage and the etcd API on a port of loopback. */
+
 import assert from "node:assert/strict";
 import { silentLogger } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { steadyTime } from "@caucus/base/testing/internal";
 import { KNOWN_STATE_LEVEL, type NodeOptions, type RunningNode, startNode } from "@caucus/node";
 import { Server, type ServerOptions } from "@caucus/server";
 import { createEtcdServer, type EtcdOptions, type EtcdServer } from "../src/index.ts";
@@ -31,12 +33,12 @@ export async function startMember(options: MemberOptions = {}): Promise<Member> 
   return member as Member;
 }
 
-/** Resolves when all are ready, and voters. */
+/** Resolves when all are ready, and voters. Time is steady until they are disposed of. */
 export async function startMembers(count: number, options: MemberOptions = {}): Promise<Member[]> {
   const join = (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
   const members = await Promise.all(
     join.map((address, place) =>
-      launch(options, {
+      launchSteadily(options, {
         ...{ label: place + 1, rpcListenAddress: address, apiAddress: address, storage: "memory" },
         ...(count === 1 ? { bootstrap: true } : { join }),
         ...options.node,
@@ -51,6 +53,21 @@ export async function startMembers(count: number, options: MemberOptions = {}): 
     }),
   );
   return members;
+}
+
+async function launchSteadily(options: MemberOptions, ofNode: NodeOptions): Promise<Member> {
+  const time = steadyTime();
+  const member = await launch(options, ofNode).catch((error: unknown) => {
+    time[Symbol.dispose]();
+    throw error;
+  });
+  return {
+    ...member,
+    async [Symbol.asyncDispose]() {
+      using _time = time;
+      await member[Symbol.asyncDispose]();
+    },
+  };
 }
 
 export async function launch(options: MemberOptions, ofNode: NodeOptions): Promise<Member> {

@@ -6,7 +6,6 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectByTls } from "node:tls";
 import { gzipSync } from "node:zlib";
 import { eventually } from "@caucus/base/testing";
@@ -51,8 +50,11 @@ test("E7: 400 gets share a slow link, and all are answered", async (t) => {
     async function* slowly(chunks: AsyncIterable<Buffer>) {
       // No single stream gets far in that time, which is longer than a connection may be idle.
       const untilMs = performance.now() + 7_000;
-      for await (const chunk of chunks)
-        yield performance.now() < untilMs ? await sleep(chunk.length / 2_000, chunk) : chunk;
+      for await (const chunk of chunks) {
+        if (performance.now() < untilMs)
+          await new Promise((resolve) => setTimeout(resolve, chunk.length / 2_000));
+        yield chunk;
+      }
     }
     // A pipeline that has ended no longer takes the errors of its last stream, such as a late reset.
     pipeline(far, slowly, near, () => near.destroy());

@@ -1,10 +1,12 @@
 /** What the tests of an agent need: the agent, members behind it, and what gossip shows. */
+
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 import type { AgentOption } from "@caucus/agent/internal";
 import { eventually } from "@caucus/base/testing";
+import { steadyTime } from "@caucus/base/testing/internal";
 import { createAgentService, type GossipedNode, type GossipService } from "@caucus/node";
 import { createHttpServer, type HttpServer } from "../src/index.ts";
 import type { FakeKvService } from "../testing/index.ts";
@@ -54,13 +56,14 @@ export async function startAgent(
     ...option,
   });
   const { port } = await server.listen("127.0.0.1", 0);
+  const time = steadyTime();
   return {
     url: `http://127.0.0.1:${port}`,
     show(next, seeds = told) {
       told = seeds;
       shown = next;
     },
-    close: () => server.close(),
+    close: () => server.close().finally(time[Symbol.dispose]),
   };
 }
 

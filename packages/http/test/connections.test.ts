@@ -7,6 +7,7 @@ import type { Duplex } from "node:stream";
 import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { steadyTime } from "@caucus/base/testing/internal";
 import { type KeyReading, TimeSlices } from "@caucus/node";
 import {
   createHttpServer,
@@ -64,6 +65,7 @@ async function withServer(
   options: Partial<HttpServerOptions>,
   body: (listening: Listening) => Promise<void>,
 ): Promise<void> {
+  using _time = steadyTime();
   const grpc = createHttp2Side();
   const service = createFakeKvService();
   const server = await createHttpServer({ service, grpc, closeGraceMs: 500, ...options });
@@ -168,14 +170,15 @@ test("H3: a connection on which nothing moves after a request is cut off", async
   });
 });
 
-test("H3: without gRPC the deadlines hold as well", async () => {
+test("H3: without gRPC the deadlines hold as well", async (t) => {
+  steadyTime(t);
   const service = createFakeKvService();
   const server = await createHttpServer({ service, ...QUICK });
+  t.after(() => server.close());
   const address = await server.listen("127.0.0.1", 0);
   await say(address, []);
   assert.match(await say(address, ["GET / HTTP/1.1\r\n"]), /^HTTP\/1\.1 408 /);
   assert.match(await say(address, ["PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"]), /^HTTP\/1\.1 400 /);
-  await server.close();
 });
 
 test("garbage gets 400 and is closed, and the node keeps serving", async () => {

@@ -2,10 +2,12 @@
  * The state of the cluster over WebSockets: tests of the route with real sockets, and of the feed
  * with fake ones.
  */
+
 import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { steadyTime } from "@caucus/base/testing/internal";
 import { startNode } from "@caucus/node";
 import { type ClientOptions, WebSocket } from "ws";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/index.ts";
@@ -42,6 +44,7 @@ async function withServer(
   body: (listening: Listening) => Promise<void>,
 ): Promise<void> {
   const service = createFakeKvService();
+  using _time = steadyTime();
   const server = await createHttpServer({ service, closeGraceMs: 2_000, ...options });
   const { port } = await server.listen("127.0.0.1", 0);
   const sockets: WebSocket[] = [];

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { steadyTime } from "@caucus/base/testing/internal";
 import type { ClientOptions } from "ws";
 import { createHttpServer, type HttpAddress, type HttpServerOptions } from "../src/index.ts";
 import { createFakeKvService, EventSource } from "../testing/index.ts";
@@ -32,6 +33,7 @@ export async function withServer(
   body: (listening: ListeningServer) => Promise<void>,
   options: Partial<HttpServerOptions> = {},
 ): Promise<void> {
+  using _time = steadyTime();
   const service = createFakeKvService();
   const server = await createHttpServer({ service, closeGraceMs: 2_000, ...options });
   const address = await server.listen("127.0.0.1", 0);

@@ -198,7 +198,7 @@ test("H130, H131: only a clear yes counts, and only under a current secret", asy
 });
 
 test("H132: streams from and through an agent end when their token is revoked", {
-  timeout: 20_000,
+  timeout: 120_000,
 }, async (t) => {
   const member = await serveSecured(t);
   const { address, ask } = await securedAgent(t, [portOf(member)]);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
+import { steadyTime } from "@caucus/base/testing/internal";
 import { MemoryKeyValues } from "@caucus/node/testing";
 import {
   type ClusterSecret,
@@ -46,6 +47,7 @@ export async function serveSecured(
   options: Partial<HttpServerOptions> = {},
   mode: SecurityMode = "required",
 ): Promise<SecuredApi> {
+  steadyTime(t);
   const security = await NodeSecurity.create({ ring: [secret], mode });
   const data = new MemoryKeyValues();
   const service = createFakeKvService({ data });

@@ -1,9 +1,11 @@
 /** TLS on the one port: H120 and H121 of docs/spec/http.md. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import type { TLSSocket } from "node:tls";
 import { eventually } from "@caucus/base/testing";
+import { steadyTime } from "@caucus/base/testing/internal";
 import { MemoryKeyValues } from "@caucus/node/testing";
 import { createSecret, NodeSecurity, rootCredentials, type SecurityMode } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
@@ -21,6 +23,7 @@ async function serve(
   options: Partial<HttpServerOptions> = {},
   mode: SecurityMode = "required",
 ) {
+  steadyTime(t);
   const security = await NodeSecurity.create({ ring, mode });
   const data = new MemoryKeyValues();
   const server = await createHttpServer({

@@ -1,4 +1,5 @@
 /** Members of `startRaft` that count their commands, for tests. */
+
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,6 +7,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { type Logger, silentLogger } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { steadyTime } from "@caucus/base/testing/internal";
 import type { RaftDriver, RaftDriverOptions } from "@caucus/raft";
 import type { StateRules } from "@caucus/raft/memory";
 import { type RaftCallOptions, type RunningRaft, startRaft } from "../src/standalone/start-raft.ts";
@@ -37,6 +39,7 @@ export async function starter(t: TestContext, secret: string | undefined): Promi
     await Promise.all(started.map((each) => each.stop()));
     rmSync(folder, { recursive: true });
   });
+  steadyTime(t);
   const dataDirOf = (id: number): string => join(folder, `${id}`);
   const start = async (id: number, more: object = {}): Promise<Counter> => {
     const place = { id, listen: `${addresses[id - 1]}`, dataDir: dataDirOf(id) };

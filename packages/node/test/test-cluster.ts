@@ -7,6 +7,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { steadyTime } from "@caucus/base/testing/internal";
 import type { RaftOptions } from "@caucus/raft";
 import type { GrpcNodeCalls, Identity } from "@caucus/rpc";
 import { NodeSecurity, type NodeSecurityOptions } from "@caucus/security";
@@ -113,12 +114,13 @@ type Nodes<Count extends 1 | 2 | 3 | 4> = Count extends 1
 
 /**
  * Runs `body` with `count` nodes that have an address but are not started yet. Closes everything
- * afterwards.
+ * afterwards. Time is steady meanwhile, so a busy machine causes no election and no timeout.
  */
 export async function withNodes<Count extends 1 | 2 | 3 | 4>(
   count: Count,
   body: (nodes: Nodes<Count>) => Promise<void>,
 ): Promise<void> {
+  using _time = steadyTime();
   const servers = await Promise.all(Array.from({ length: count }, () => listen()));
   // Sort the servers, so that node 1 has the lowest address and creates the cluster (rule 2).
   const sorted = servers.sort((a, b) => portOf(a) - portOf(b));

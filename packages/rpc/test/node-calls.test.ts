@@ -144,17 +144,15 @@ test("T16: a stream that broke is opened again by the next write", async () => {
   assert.deepEqual(replies[1], { kind: "not-leader" });
 });
 
-test("T16: what waits for a connection until its time is over was never sent", async () => {
+test("T16: what waits for a connection until its time is over was never sent", async (t) => {
   const taken: unknown[] = [];
   const { rpcAddress } = (await start({ forward: (write) => void taken.push(write) })).member;
   const calls = client();
   const replies: ForwardedReply[] = [];
   forwardTo(calls, rpcAddress, replies, 1);
-  // Block the event loop while the connection is being made.
-  const endMs = performance.now() + 30;
-  queueMicrotask(() => {
-    while (performance.now() < endMs);
-  });
+  // Its time passes while the connection is being made.
+  const nowMs = performance.now.bind(performance);
+  t.mock.method(performance, "now", () => nowMs() + 30);
   await eventually("it is answered", () => replies.length === 1);
   assert.deepEqual(replies, [{ kind: "refused", reason: "late" }]);
   forwardTo(calls, rpcAddress, replies);

@@ -1,5 +1,6 @@
 import { createSeededRng, type Logger, silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { steadyTime } from "@caucus/base/testing/internal";
 import type { ClusterId, Member, MemberKey, PeerHandler, ReceiptTable } from "@caucus/raft";
 import type { NodeSecurity } from "@caucus/security";
 import type { NodeCallHandler } from "../src/calls/node-calls.ts";
@@ -33,7 +34,7 @@ export interface TestNodeOptions {
   readonly calls?: Partial<NodeCallHandler>;
 }
 
-/** One node's server and transport on loopback. */
+/** One node's server and transport on loopback. Time is steady until it stops. */
 export interface TestNode {
   readonly member: Member;
   readonly server: RpcServer;
@@ -83,7 +84,9 @@ export async function startNode(options: TestNodeOptions): Promise<TestNode> {
   const self = { member, cluster, startCounter };
   const rng = createSeededRng(label);
   const transport = new GrpcPeerTransport({ self, registry, rng, config, logger, security });
+  const time = steadyTime();
   const stop = async (): Promise<void> => {
+    using _time = time;
     transport.close();
     await server.close(200);
   };
