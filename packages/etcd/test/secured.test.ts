@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,6 +18,7 @@ import { certificateFor } from "@caucus/security/testing";
 import { ask, type EtcdClient, METHODS, must, TRANSPORTS, type Transport } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
 import { Player } from "./rows.ts";
+import { under } from "./writes.ts";
 
 const DENIED = "(7) etcdserver: permission denied";
 const WATCH_DENIED = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
@@ -279,26 +281,33 @@ test("E5: a member with a secret records writes, refusals and administration, wi
   assert.ok(!file.includes(text) && !file.includes("confidential"));
 });
 
-test("N105: streams move before their certificate expires, and a wait for a lock can be repeated", async () => {
-  await put({ kind: "user", name: "cert:renewed", roles: ["admin"], isDisabled: false });
-  const clientFor = async (by: Transport, lifetimeMs: number): Promise<EtcdClient> =>
-    member.connect(by, {
-      tls: { ca, ...(await certificateFor(clientIssuer, "renewed", { lifetimeMs })) },
-    });
-  const outlast = async (by: Transport): Promise<void> => {
-    const renewed = await clientFor(by, 600_000);
+for (const by of TRANSPORTS) {
+  test(`N105: streams move before their certificate expires, and a wait for a lock can be repeated, by ${by}`, async (t) => {
+    await put({ kind: "user", name: "cert:renewed", roles: ["admin"], isDisabled: false });
+    const expiring = await certificateFor(clientIssuer, "renewed", { lifetimeMs: 3_600_000 });
+    const expiresAtMs = Date.parse(new X509Certificate(expiring.cert).validTo);
+    let leftMs = 2_100;
+    t.mock.method(member.node.access, "dateMs", () => expiresAtMs - leftMs);
+    const lasting = await certificateFor(clientIssuer, "renewed");
+    const renewed = member.connect(by, { tls: { ca, ...lasting } });
+    const old = member.connect(by, { tls: { ca, ...expiring } });
     const claim = async () => ({
       name: by,
       lease: (await must(renewed, "LeaseGrant", { TTL: 60 })).ID ?? 0,
     });
     const { key } = await must(renewed, "Lock", await claim());
-    const [wanted, old] = [await claim(), await clientFor(by, 5_000)];
+    const wanted = await claim();
     const [watch, keepAlive] = [old.open("Watch"), old.open("LeaseKeepAlive")];
     watch.send({ create_request: { key: "quiet" } });
     keepAlive.send({ ID: wanted.lease });
     const waiting = ask(old, "Lock", wanted);
+    for (const stream of [watch, keepAlive]) assert.equal((await stream.next()).end, undefined);
+    await eventually(
+      "it waits",
+      async () => (await must(renewed, "Range", under(`${by}/`))).count === 2,
+    );
+    leftMs = 1_500;
     for (const stream of [watch, keepAlive]) {
-      await stream.next();
       assert.match(
         `${(await stream.next()).end}`,
         /^\(14\) caucus: the certificate of this connection expires/,
@@ -308,9 +317,9 @@ test("N105: streams move before their certificate expires, and a wait for a lock
     const repeated = by === "grpc" ? waiting : ask(renewed, "Lock", wanted);
     await must(renewed, "Unlock", { key });
     assert.equal((await repeated).end, undefined);
+    leftMs = -1;
     await eventually("the old one is refused", async () =>
       /^\(16\)/.test(`${(await ask(old, "Range", { key: "a" })).end}`),
     );
-  };
-  await Promise.all(TRANSPORTS.map(outlast));
-});
+  });
+}
