@@ -17,10 +17,10 @@ import {
 import { MemoryNetwork, MemoryStateMachine } from "@caucus/raft/memory";
 import { testStateMachine } from "@caucus/raft/testing";
 import { GrpcNodeCalls, RPC_DEFAULTS } from "@caucus/rpc";
-import { createSecret } from "@caucus/security";
+import { type ClusterSecret, createSecret, NodeSecurity } from "@caucus/security";
 import { openMemoryStorage, openStorage } from "@caucus/storage";
 import { StoredStateMachine } from "../src/standalone/stored-state-machine.ts";
-import { count, ONE, raftDriver, rules, starter } from "./standalone-members.ts";
+import { type Counter, count, ONE, raftDriver, rules, starter } from "./standalone-members.ts";
 
 testStateMachine("StoredStateMachine", async () => {
   const storage = await openMemoryStorage({ label: 1 });
@@ -287,23 +287,27 @@ test("any member promotes a learner, but only one that keeps up", async (t) => {
 });
 
 test("a leader takes no forwarded write of a stranger or of another cluster", async (t) => {
-  const calls = new GrpcNodeCalls(RPC_DEFAULTS);
-  t.after(() => calls.close());
-  for (const [secret, reason] of [
-    [undefined, "not-understood"],
-    [createSecret().reveal(), "unreachable"],
-  ]) {
-    const alone = await (await starter(t, secret))(1, { join: [] });
-    const address = `${alone.driver.status().configuration.members[0]?.rpcAddress}`;
-    const write = {
-      data: ONE,
-      principal: Buffer.from(`propose ${"0".repeat(32)}`),
-      timeoutMs: 30_000,
-    };
-    assert.deepEqual(await new Promise((done) => calls.forward(address, write, done)), {
-      kind: "refused",
-      reason,
-    });
-    assert.equal(await alone.read(), 0);
-  }
+  const write = {
+    data: ONE,
+    principal: Buffer.from(`propose ${"0".repeat(32)}`),
+    timeoutMs: 30_000,
+  };
+  const forward = async ({ driver }: Counter, secret?: ClusterSecret): Promise<unknown> => {
+    const security = secret && (await NodeSecurity.create({ ring: [secret] }));
+    await security?.certify("1".repeat(32));
+    const calls = new GrpcNodeCalls(RPC_DEFAULTS, security);
+    t.after(() => calls.close());
+    const address = `${driver.status().configuration.members[0]?.rpcAddress}`;
+    return await new Promise((done) => calls.forward(address, write, done));
+  };
+  const ofOtherCluster = { kind: "refused", reason: "not-understood" };
+  const open = await (await starter(t, undefined))(1, { join: [] });
+  assert.deepEqual(await forward(open), ofOtherCluster);
+  const secret = createSecret();
+  const secured = await (await starter(t, secret.reveal()))(1, { join: [] });
+  // The secret gets the write as far as the leader, so nothing but its lack keeps the strangers out.
+  assert.deepEqual(await forward(secured, secret), ofOtherCluster);
+  for (const wrong of [undefined, createSecret()])
+    assert.deepEqual(await forward(secured, wrong), { kind: "refused", reason: "unreachable" });
+  assert.deepEqual([await open.read(), await secured.read()], [0, 0]);
 });
