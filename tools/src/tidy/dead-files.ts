@@ -42,7 +42,10 @@ function entryPoints(repository: Repository): string[] {
   }
   const scripts = [...repository.withEnding(".sh"), ...repository.withEnding(".ts")];
   for (const path of scripts) {
-    for (const match of (repository.text(path) ?? "").matchAll(/([\w./-]*)dist\/([\w./-]+)\.js/g)) {
+    const text = repository.text(path) ?? "";
+    // The pattern is slow, because it can begin at any letter.
+    if (!text.includes("dist/")) continue;
+    for (const match of text.matchAll(/([\w./-]*)dist\/([\w./-]+)\.js/g)) {
       entries.push(`${(match[1] ?? "").replace(/^(\.\.?\/)+/, "")}${match[2]}.ts`);
     }
   }
@@ -66,10 +69,10 @@ function referencesOf(
   for (const match of source.uncommented.matchAll(
     /["'`]((?:[\w.-]+\/)*[\w.-]+)\.(?:js|ts)["'`]/g,
   )) {
-    const name = (match[1] as string).split("/").at(-1);
+    const ending = `/${(match[1] as string).split("/").at(-1)}.ts`;
     for (const candidate of known) {
-      if (workspaceOf(candidate) !== workspaceOf(path)) continue;
-      if (candidate.endsWith(`/${name}.ts`)) found.add(candidate);
+      if (candidate.endsWith(ending) && workspaceOf(candidate) === workspaceOf(path))
+        found.add(candidate);
     }
   }
   found.delete(path);
