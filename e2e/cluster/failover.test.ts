@@ -106,16 +106,10 @@ async function goesOnWhileTheLeaderHangs(cluster: ProcessCluster): Promise<void>
   const hanging = await cluster.leader();
   await write(hanging, "earlier", "earlier");
   hanging.signal("SIGSTOP");
-  const resumed = new Promise<void>((resolve) => {
-    setTimeout(() => {
-      if (hanging.isRunning) hanging.signal("SIGCONT");
-      resolve();
-    }, 3_000);
-  });
   const others = cluster.nodes.filter((node) => node !== hanging);
   for (const node of others) await writeEventually(node, "during", "during");
   const { term } = await clusterView(await cluster.leader(others));
-  await resumed;
+  hanging.signal("SIGCONT");
   // The first request after the node's pause, while the node still believes that it leads.
   const { body } = await ask(hanging, "/api/consistent_read/during");
   assert.equal((body as { value: string }).value, "during");
