@@ -2,6 +2,7 @@
  * Random policies, roles, tokens and calls, and what each call was allowed to see or do, as lines of text.
  * A call begins with its client: `root`, `none`, or the number of a token. `$s3` is the third session.
  */
+import type { Agent } from "node:http";
 import { createSeededRng, nextInteger } from "@caucus/base";
 import type { Endpoint } from "@caucus/cli/testing";
 import { ConsulApi } from "../consul-api.ts";
@@ -281,6 +282,7 @@ export async function play(
   root: string,
   calls: readonly string[],
   after?: (client: string, call: string, outcome: string) => Promise<void>,
+  agent?: Agent,
 ): Promise<string[]> {
   const sessions: string[] = [];
   const lines: string[] = [];
@@ -288,7 +290,7 @@ export async function play(
     const [, client = "", call = "", body] = /^(\S+) (\S+ \S+)(?: (.*))?$/.exec(line) ?? [];
     const token = client === "root" ? root : client === "none" ? "" : secretOf(client);
     const path = call.replace(/\$s(-?\d+)/, (_, at) => sessions[at] ?? secretOf(999_999));
-    const { status, text } = await new ConsulApi(node, { "x-consul-token": token }).ask(
+    const { status, text } = await new ConsulApi(node, { "x-consul-token": token }, agent).ask(
       path,
       body ?? "",
     );

@@ -1,6 +1,8 @@
 /** `RECORD=1 npm run test:programs -- same-rights` records the calls anew from the installed Consul. */
+
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { Agent } from "node:https";
 import { test } from "node:test";
 import { freePorts } from "@caucus/base/testing";
 import { ConsulApi } from "../consul-api.ts";
@@ -9,7 +11,10 @@ import { startSecured } from "./secured-cluster.ts";
 
 const ETCD_METHODS = { GET: "range", PUT: "put", DELETE: "deleterange" };
 
-test("K142: random tokens are allowed, filtered and refused as by Consul 1.7.3, and in no API get more", async () => {
+test("K142: random tokens are allowed, filtered and refused as by Consul 1.7.3, and in no API get more", async (t) => {
+  // A handshake for each call would cost more than all the rest.
+  const agent = new Agent({ keepAlive: true });
+  t.after(() => agent.destroy());
   const recorded = readFileSync(RECORDED, "utf8").trimEnd().split("\n");
   const calls = recorded.map((line) => line.slice(0, line.lastIndexOf(" | ")));
   const etcdAddress = `127.0.0.1:${(await freePorts(1))[0]}`;
@@ -19,13 +24,13 @@ test("K142: random tokens are allowed, filtered and refused as by Consul 1.7.3, 
   const tryElsewhere = async (client: string, call: string, outcome: string) => {
     if (client === "root") return;
     const headers = client === "none" ? {} : { authorization: `Bearer ${secretOf(client)}` };
-    const ours = new ConsulApi(member, headers);
+    const ours = new ConsulApi(member, headers, agent);
     const refusal = client === "none" ? 401 : 403;
     const [, method, key] = /^(\w+) kv\/([^?]+)$/.exec(call) ?? [];
     if (key !== undefined && outcome === "403") {
       tried.keys++;
       assert.equal((await ours.ask(`${method} /api/kv/${key}`, "")).status, refusal, call);
-      const etcd = new ConsulApi({ apiAddress: etcdAddress, tls: member.tls }, headers);
+      const etcd = new ConsulApi({ apiAddress: etcdAddress, tls: member.tls }, headers, agent);
       const path = `POST /v3/kv/${ETCD_METHODS[method as "GET"]}`;
       assert.match(
         (await etcd.ask(path, { key: btoa(key) })).text,
@@ -43,7 +48,7 @@ test("K142: random tokens are allowed, filtered and refused as by Consul 1.7.3, 
       assert.ok(outcome.toLowerCase().split(" ").includes(node), `${call} shows ${node}`);
   };
   assert.equal(
-    firstUnmeantDifference(await play(member, secured.root, calls, tryElsewhere), recorded),
+    firstUnmeantDifference(await play(member, secured.root, calls, tryElsewhere, agent), recorded),
     "",
   );
   assert.ok(tried.keys > 10 && tried.services > 0, JSON.stringify(tried));

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import crypto, { type ScryptOptions } from "node:crypto";
+import { syncBuiltinESMExports } from "node:module";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
 import { emptyRole } from "../src/services/auth/roles.ts";
@@ -6,7 +8,22 @@ import { EtcdSource } from "../src/source/etcd-source.ts";
 import { startSecuredMember } from "./auth-calls.ts";
 import { differences, Player, readBlocks } from "./rows.ts";
 
-test("E12: random calls on users, roles and keys get the answers of etcd", async () => {
+test("E12: random calls on users, roles and keys get the answers of etcd", async (t) => {
+  // These calls hash dozens of passwords. passwords.test.ts does that at the real cost.
+  const { scrypt } = crypto;
+  const cheaply = (
+    password: string,
+    salt: string,
+    bytes: number,
+    cost: ScryptOptions,
+    done: () => void,
+  ) => scrypt(password, salt, bytes, { ...cost, N: 16 }, done);
+  t.after(() => {
+    crypto.scrypt = scrypt;
+    syncBuiltinESMExports();
+  });
+  Object.assign(crypto, { scrypt: cheaply });
+  syncBuiltinESMExports();
   await using member = await startSecuredMember();
   const [[, rows = []] = []] = readBlocks("auth-rows.txt");
   assert.ok(rows.length > 300);

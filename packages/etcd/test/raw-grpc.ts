@@ -52,15 +52,8 @@ export async function connectRaw(port: number, tls?: { ca: string }): Promise<Ra
         send: (request) =>
           stream.write(frame(requestSerialize?.(toWire(method, request)) as Buffer)),
         async *answers() {
-          let bytes = Buffer.alloc(0);
-          for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
-            bytes = Buffer.concat([bytes, chunk]);
-            while (bytes.length >= 5 && bytes.length >= 5 + bytes.readUInt32BE(1)) {
-              const end = 5 + bytes.readUInt32BE(1);
-              yield fromWire(method, responseDeserialize?.(bytes.subarray(5, end)) as object);
-              bytes = bytes.subarray(end);
-            }
-          }
+          for await (const message of messagesIn(stream))
+            yield fromWire(method, responseDeserialize?.(message) as object);
         },
         status: () => stream.resume() && status,
       };
@@ -72,4 +65,20 @@ export async function connectRaw(port: number, tls?: { ca: string }): Promise<Ra
       session.destroy();
     },
   };
+}
+
+/** Chunks are joined only once they complete a message: for each chunk, that takes quadratic time. */
+async function* messagesIn(stream: ClientHttp2Stream): AsyncGenerator<Buffer> {
+  let chunks: Buffer[] = [];
+  let lacking = 5;
+  for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
+    chunks.push(chunk);
+    lacking -= chunk.length;
+    if (lacking > 0) continue;
+    let bytes = Buffer.concat(chunks);
+    const endOfFirst = (): number => 5 + (bytes.length < 5 ? 0 : bytes.readUInt32BE(1));
+    for (; endOfFirst() <= bytes.length; bytes = bytes.subarray(endOfFirst()))
+      yield bytes.subarray(5, endOfFirst());
+    [chunks, lacking] = [[bytes], endOfFirst() - bytes.length];
+  }
 }

@@ -92,32 +92,28 @@ describe("a stream that is asked for progress", () => {
     const prefixes = ["p/", "p/0", "p/1", "p/2", "quiet"];
     const call = await watch(grpc, ...prefixes.map(under));
     const written: [revision: number, key: string][] = [];
-    let isWriting = true;
-    let asked = first;
-    const writers = [0, 1, 2, 3].map(async (writer) => {
-      for (let count = 0; isWriting; count++) {
-        // On a busy machine, the writers would outrun the watches further with each round.
-        await eventually("the watches keep up", () => !isWriting || latest() < asked + 100);
-        const key = `p/${writer}`;
-        written.push([await putAll(member, [key], count % 5 === 0 ? 20_000 : 1), key]);
-      }
-    });
+    const write = async (writer: number, puts: number): Promise<void> => {
+      const key = `p/${writer}`;
+      for (let count = 0; count < puts; count++)
+        written.push([await putAll(member, [key], count === writer ? 20_000 : 1), key]);
+    };
     const told: Message[] = [];
-    try {
-      for (let round = 0; round < 40; round++) {
-        asked = latest();
-        for (let count = 0; count < 3; count++) call.send(PROGRESS);
-        for (let answers = 0; answers < 3; ) {
-          told.push(await call.next());
-          const { header, watch_id } = told.at(-1) as Message;
-          if (watch_id !== -1) continue;
-          answers++;
-          assert.ok((header?.revision ?? 0) >= asked);
-        }
+    const askMeanwhile = async (putsBefore: number): Promise<void> => {
+      await write(3, putsBefore);
+      const asked = latest();
+      for (let count = 0; count < 3; count++) call.send(PROGRESS);
+      for (let answers = 0; answers < 3; ) {
+        told.push(await call.next());
+        const { header, watch_id } = told.at(-1) as Message;
+        if (watch_id !== -1) continue;
+        answers++;
+        assert.ok((header?.revision ?? 0) >= asked);
       }
+    };
+    try {
+      for (let round = 0; round < 40; round++)
+        await Promise.all([askMeanwhile(round % 5), ...[0, 1, 2].map((at) => write(at, 8))]);
     } finally {
-      isWriting = false;
-      await Promise.all(writers);
       call.cancel();
     }
     written.sort(([a], [b]) => a - b);
