@@ -1,8 +1,9 @@
 /**
  * `npm test`: builds, lints and runs the tests, and stops at the first step that fails. With paths, it
- * builds and lints only what the tests in them need.
+ * builds and lints only what the tests in them need. Without, the lint takes long and mostly one core, so it
+ * runs beside the tests, and its result comes last.
  */
-import { spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { listFiles } from "./source-tree.ts";
 import { parseTestArguments } from "./test-files.ts";
 import { needsOf } from "./test-needs.ts";
@@ -20,12 +21,7 @@ function stepsOf(args: readonly string[]): (readonly string[])[] {
   const bundles = [script("bundle-dashboard"), script("bundle-writer"), script("bundle-cli")];
   const tests = [...script("run-tests"), ...args];
   if (selection.pathParts.length === 0) {
-    return [
-      [TSC, "-b"],
-      ...bundles,
-      ...(selection.suite === "short" ? [script("lint")] : []),
-      tests,
-    ];
+    return [[TSC, "-b"], ...bundles, tests];
   }
   const { linted, projects, startsNodes } = needsOf(listFiles("."), workspacesOf("."), selection);
   return [
@@ -36,10 +32,26 @@ function stepsOf(args: readonly string[]): (readonly string[])[] {
   ];
 }
 
+function passes(step: readonly string[]): boolean {
+  return spawnSync(process.execPath, step, { stdio: "inherit" }).status === 0;
+}
+
+function lintMeanwhile(): void {
+  execFile(process.execPath, script("lint"), { maxBuffer: 2 ** 26 }, (error, stdout, stderr) => {
+    process.stdout.write(stdout + stderr);
+    if (error === null) return;
+    console.log("FAILURE of the lint");
+    process.exitCode = 1;
+  });
+}
+
 try {
-  for (const step of stepsOf(process.argv.slice(2))) {
-    if (spawnSync(process.execPath, step, { stdio: "inherit" }).status !== 0) process.exit(1);
-  }
+  const args = process.argv.slice(2);
+  const { pathParts, suite } = parseTestArguments(args);
+  const [compile = [], ...rest] = stepsOf(args);
+  if (!passes(compile)) process.exit(1);
+  if (suite === "short" && pathParts.length === 0) lintMeanwhile();
+  if (!rest.every(passes)) process.exitCode = 1;
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);
   process.exitCode = 1;

@@ -1,4 +1,4 @@
-/** The first step of `npm test`: the checks that need no test. Stops at the first that fails. */
+/** The checks of `npm test` that need no test. Stops at the first that fails. */
 import { spawnSync } from "node:child_process";
 
 const CHECKS: readonly (readonly string[])[] = [

@@ -18,6 +18,7 @@ const FAILS =
 write("package.json", '{ "type": "module", "workspaces": ["a"] }');
 writeTest("good", PASSES);
 writeTest("bad", FAILS);
+writeTest("leaking", FAILS.replace("throw", "setInterval(() => {}, 1_000); throw"));
 writeTest("crash", 'throw new Error("at load");');
 writeTest(
   "late",
@@ -78,6 +79,13 @@ test("the summary gives the cause of each failure, also of an error that comes a
     output,
     /^FAILURE .*late\.test\.js: its process ended with 1; the last test to begin was "holds"$/m,
   );
+});
+
+test("what a failed test leaves open does not hold up the run", () => {
+  const { status, output } = runTests("leaking");
+  assert.equal(status, 1);
+  assert.match(output, /a test has failed, and these are still open: .*Timeout/);
+  assert.match(output, /^FAILURE breaks: why$/m);
 });
 
 test("a file that does not even load ends with 1", () => {
