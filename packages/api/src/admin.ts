@@ -96,19 +96,19 @@ export const changeMembershipSchema = adminSchema(
 );
 
 export const promoteSchema = adminSchema(
-  "Make a learner a voter, whatever the resulting number of voters.",
+  "Promote a learner to a voter, regardless of the number of voters.",
   changed,
   bodyOf(["node_id"], { node_id: labelSchema, force: forceSchema }),
 );
 
 export const demoteSchema = adminSchema(
-  "Make a voter a learner. It stays one until it is promoted or readmitted.",
+  "Demote a voter to a learner, until it is promoted or readmitted.",
   changed,
   bodyOf(["node_id"], { node_id: labelSchema, force: forceSchema }),
 );
 
 export const removeMemberSchema = adminSchema(
-  "Remove a voter or learner. It stays out until its id is readmitted.",
+  "Remove a member. It can't rejoin until its node id is readmitted.",
   changed,
   bodyOf(["node_id"], {
     node_id: labelSchema,
@@ -138,7 +138,7 @@ export const transferLeadershipSchema = adminSchema(
 );
 
 export const compactSchema = answerSchema(
-  "Compact the log of this node now. No body, or {}.",
+  "Compact this node's Raft log now. The body is empty or {}.",
   answerOf({
     success: { type: "boolean" },
     index: {

@@ -3,7 +3,7 @@ import { answerOrProblem } from "./problem.ts";
 
 export const auditHeadsSchema = {
   tags: ["access"],
-  summary: "The last line of each member's audit log that the cluster knows of.",
+  summary: "Get the stored hash of each member's last audit line.",
   response: answerOrProblem(
     "What `caucus audit verify` compares a file with.",
     answerOf({

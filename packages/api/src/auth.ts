@@ -73,7 +73,7 @@ const keys = {
 
 export const whoamiSchema = {
   tags,
-  summary: "Whom the cluster takes you for.",
+  summary: "Get the caller's identity.",
   response: answerOrProblem(
     "The user of your credential.",
     answerOf({
@@ -96,7 +96,7 @@ export const whoamiSchema = {
 
 export const canSchema = {
   tags,
-  summary: "Whether you may do something, without doing it.",
+  summary: "Check whether the caller has a permission.",
   description: "Name either a `right`, or a `verb` with `key`, `prefix` or `from`.",
   body: { ...bodyOf([], { right, verb, ...keys }), examples: [{ verb: "read", prefix: "jobs/" }] },
   response: answerOrProblem(
@@ -120,7 +120,7 @@ const token = {
 
 export const createTokenSchema = {
   tags,
-  summary: "Create a token. It works on every node at once.",
+  summary: "Create a token.",
   querystring: timeout,
   body: bodyOf(["name", "roles"], {
     name: { ...token.name, examples: ["billing"] },
@@ -143,7 +143,7 @@ export type TokenBody = FromSchema<typeof listedToken>;
 
 export const listTokensSchema = {
   tags,
-  summary: "List the tokens, in order of their ids. Expired ones are kept for a week.",
+  summary: "List the tokens, sorted by id. Expired tokens are kept for a week.",
   querystring: page,
   response: answerOrProblem(
     "One page.",
@@ -196,7 +196,7 @@ export type RoleBody = FromSchema<typeof listedRole>;
 
 export const listRolesSchema = {
   tags,
-  summary: "List the roles, in order of their names.",
+  summary: "List the roles, sorted by name.",
   querystring: page,
   response: answerOrProblem(
     "One page.",
@@ -206,7 +206,7 @@ export const listRolesSchema = {
 
 export const deleteRoleSchema = {
   tags,
-  summary: "Delete a role. Tokens and users keep its name, which then means nothing.",
+  summary: "Delete a role. Tokens and users still list the role, but it grants nothing.",
   params: named("Name of the role."),
   querystring: timeout,
   response: changed,
@@ -220,7 +220,7 @@ const user = {
 
 export const putUserSchema = {
   tags,
-  summary: "Give a user roles in addition to those of its credential, or lock it out.",
+  summary: "Assign additional roles to a user, or disable the user.",
   description: "A password stays as it is.",
   params: userName,
   querystring: timeout,
@@ -230,7 +230,7 @@ export const putUserSchema = {
 
 export const listUsersSchema = {
   tags,
-  summary: "List the users that were given roles or locked out, in order of their names.",
+  summary: "List the users that have assigned roles or are disabled, sorted by name.",
   querystring: page,
   response: answerOrProblem(
     "One page.",
@@ -251,7 +251,7 @@ export const listUsersSchema = {
 export const deleteUserSchema = {
   tags,
   summary:
-    "Forget what was set for a user, and its password. Its tokens and JWTs keep their own roles.",
+    "Delete a user's settings and password. The user's tokens and JWTs keep their own roles.",
   params: userName,
   querystring: timeout,
   response: changed,
@@ -260,7 +260,7 @@ export const deleteUserSchema = {
 export const putPasswordSchema = {
   tags,
   summary:
-    "Set or remove the password of a user, which ends its sign-ins. Only over TLS, at a member.",
+    "Set or remove a user's password, which ends the user's sign-ins. Only on members, over TLS.",
   params: named("user:NAME. The user must exist."),
   querystring: timeout,
   body: bodyOf(["password"], {
@@ -271,7 +271,7 @@ export const putPasswordSchema = {
 
 export const signInSchema = {
   tags,
-  summary: "Get a token for a name and a password. Only over TLS, at a member.",
+  summary: "Exchange a user name and password for a token. Only on members, over TLS.",
   body: bodyOf(["name", "password"], {
     name: text("Without `user:`."),
     password: { type: "string" },
@@ -321,7 +321,7 @@ const quotas = {
 
 export const setQuotaSchema = {
   tags,
-  summary: "Limit what the keys with a prefix may take. Without limits, remove the quota.",
+  summary: "Set a prefix's storage quota, or remove it if no limits are given.",
   description: "Writes beyond it fail with 507. Whatever does not raise a sum is always allowed.",
   querystring: timeout,
   body: bodyOf(["prefix"], quota),
@@ -338,7 +338,7 @@ export const listQuotasSchema = {
 export const listRefusalsSchema = {
   tags,
   summary:
-    "List the clients that this member has refused within five minutes, and the credentials in use that expire soon.",
+    "List the clients that this member rejected in the last five minutes, and credentials that expire soon.",
   description:
     "It keeps 64 clients, the latest first, and names no keys. The audit log has every refusal.",
   response: answerOrProblem(
@@ -380,14 +380,14 @@ const settings = {
 
 export const getAuthSettingsSchema = {
   tags,
-  summary: "Read the cluster's settings for access.",
+  summary: "Read the cluster's access control settings.",
   querystring: timeout,
   response: answerOrProblem("The settings.", answerOf(settings)),
 } as const;
 
 export const putAuthSettingsSchema = {
   tags,
-  summary: "Change the cluster's settings for access. Needs state level 11.",
+  summary: "Change the cluster's access control settings. Needs state level 11.",
   querystring: timeout,
   body: bodyOf(["etcd_users"], settings),
   response: changed,

@@ -4,7 +4,7 @@ import { answerOrProblem, problemResponses } from "./problem.ts";
 
 export const backupSchema = {
   tags: ["cluster"],
-  summary: "A backup of the whole state at one revision.",
+  summary: "Download a backup of all data at one revision.",
   description:
     "If the backup fails after it has begun, its last frame says why, and the connection is cut. Check a saved one with `caucus backup verify`.",
   querystring: bodyOf([], {
@@ -27,7 +27,7 @@ export const backupSchema = {
 
 export const backupStatusSchema = {
   tags: ["cluster"],
-  summary: "When the last backups were made, as far as this node knows.",
+  summary: "Get the times of the last backups.",
   response: answerOrProblem(
     "The latest backups. Dates are in ms since the epoch; 0 means never.",
     answerOf({

@@ -61,7 +61,7 @@ export const changesSchema = {
 
 export const revisionAtSchema = {
   tags: ["keys"],
-  summary: "Find the revision that was the latest one at a time.",
+  summary: "Find the revision that was current at a given time.",
   description:
     "A time before the dated history fails with `compacted`, which names the earliest one.",
   querystring: bodyOf(["time_ms"], {

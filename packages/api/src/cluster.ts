@@ -186,7 +186,7 @@ const sentences = { type: "array", items: { type: "string" } } as const;
 
 export const explainSchema = {
   tags: ["cluster"],
-  summary: "The state of the cluster in plain sentences, from the leader if there is one.",
+  summary: "Explain the cluster's status in plain sentences, from the leader if there is one.",
   response: answerOrProblem(
     "Sentences that explain the state of the cluster.",
     answerOf({

@@ -38,7 +38,7 @@ export type ClusterEventBody = FromSchema<typeof clusterEventSchema>;
 
 export const eventsSchema = {
   tags: ["cluster"],
-  summary: "The state of the cluster over a WebSocket: immediately, and again whenever it changes.",
+  summary: "Stream the cluster's status over a WebSocket.",
   description:
     "`cluster` is the response of GET /api/cluster without the fields that change with every write or as time " +
     "passes. A client that reads too slowly misses intermediate states, but never the latest. The server closes the " +

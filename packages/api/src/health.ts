@@ -32,20 +32,20 @@ const ready = {
 
 export const healthSchema = {
   tags: ["health"],
-  summary: "Summary of the node's state. 503 if it is poisoned or stopping.",
+  summary: "Get a summary of the node's state. 503 after a fatal error or while stopping.",
   response: { 200: health, 503: health, "4xx": problemResponses["4xx"] },
 } as const;
 
 export const livezSchema = {
   tags: ["health"],
-  summary: "Liveness. 503 if only a restart can help.",
+  summary: "Liveness check. 503 if the node needs a restart.",
   response: { 200: live, 503: live, "4xx": problemResponses["4xx"] },
 } as const;
 
 export const readyzSchema = {
   tags: ["health"],
   summary:
-    "Readiness. 503 with reasons while the node cannot serve every request or lags behind the others.",
+    "Readiness check. 503 with reasons while the node cannot serve every request or lags behind.",
   querystring: {
     type: "object",
     properties: {
@@ -65,6 +65,6 @@ const leader = answerOf({ is_leader: { type: "boolean" } });
 export const leaderSchema = {
   tags: ["health"],
   summary:
-    "For load balancers. 200 only on the leader, once a quorum has confirmed it; otherwise 503 within a second.",
+    "Leader check for load balancers. 200 on the confirmed leader; otherwise 503 within a second.",
   response: { 200: leader, 503: leader, "4xx": problemResponses["4xx"] },
 } as const;

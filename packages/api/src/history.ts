@@ -37,7 +37,7 @@ export type HistoryBody = FromSchema<typeof history>;
 
 export const retentionSchema = {
   tags: ["keys"],
-  summary: "How much history is kept, and how much there is.",
+  summary: "Get the history's retention limits and current size.",
   querystring: bodyOf([], { timeout_ms: timeoutMsSchema }),
   response: { 200: history, ...problemResponses },
 } as const;
@@ -54,7 +54,7 @@ export const setRetentionSchema = {
 
 export const compactHistorySchema = {
   tags: ["keys"],
-  summary: "Make all revisions before this one unreadable, and free their space.",
+  summary: "Compact the history: discard all revisions before the given revision.",
   description: "The space is freed in small steps afterwards.",
   querystring: writeQuery,
   body: bodyOf(["revision"], {

@@ -49,7 +49,7 @@ export type KeyBody = FromSchema<typeof record>;
 
 export const getKeySchema = {
   tags: ["keys"],
-  summary: "Read a key. The answer is its value, byte for byte.",
+  summary: "Read a key. The response body is the raw value.",
   description:
     "With `Accept: application/json`, the answer also has the revisions and the version of the key. `ETag` is the revision of its last write, for `If-Match`; the header `Caucus-Revision` is the latest revision of the store. A missing key is answered with 404. Linearizable by default.",
   params,

@@ -176,9 +176,8 @@ export const deleteSchema = {
 export type DeleteBody = FromSchema<typeof deleteSchema.body>;
 
 const READ_SUMMARY = {
-  local:
-    "Read what this node has applied. May return stale data, and waits only for a `revision` that this node lacks.",
-  linearizable: "Read a value that reflects every write acknowledged before the request.",
+  local: "Read a key locally, which may return stale data. Waits only for a requested `revision`.",
+  linearizable: "Read a key's value with linearizable consistency.",
 } as const;
 
 export type Consistency = keyof typeof READ_SUMMARY;

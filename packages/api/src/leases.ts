@@ -40,7 +40,7 @@ export const grantLeaseSchema = {
 
 export const keepAliveSchema = {
   tags: ["leases"],
-  summary: "Renew a lease: its time to live begins anew.",
+  summary: "Renew a lease, which restarts its TTL.",
   description:
     "Works on any node. After a successful answer, the lease lives for its time to live, counted from the request, even if the leader changes. A lease that does not exist any more is not found.",
   params,
@@ -111,7 +111,7 @@ export const showLeaseSchema = {
 
 export const listLeasesSchema = {
   tags: ["leases"],
-  summary: "List all leases, in order of their ids.",
+  summary: "List all leases, sorted by id.",
   querystring: bodyOf([], {
     after: { ...id, description: "Return only leases with a greater id." },
     limit: { ...limit, description: `Maximum number of leases. ${limit.description}` },
@@ -132,7 +132,7 @@ export const listLeasesSchema = {
 
 export const revokeLeaseSchema = {
   tags: ["leases"],
-  summary: "Revoke a lease: end it now, and delete its keys as one revision.",
+  summary: "Revoke a lease, and delete its keys in one revision.",
   description:
     "Takes the right to delete each of the keys, or `leases:manage`. A session of Consul releases its keys instead, unless its behavior is `delete`.",
   params,
@@ -148,7 +148,7 @@ export const revokeLeaseSchema = {
 
 export const listLocksSchema = {
   tags: ["locks"],
-  summary: "List the locks and elections that are held, in order of their names.",
+  summary: "List the held locks and elections, sorted by name.",
   description: "Also takes the right to read all keys.",
   querystring: bodyOf([], {
     after: { type: "string", description: "`next` of the previous page." },

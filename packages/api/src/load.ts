@@ -25,7 +25,7 @@ const traffic = answerOf({
 
 export const topSchema = {
   tags: ["cluster"],
-  summary: "The heaviest callers and prefixes of the last 10 to 20 seconds, over all members.",
+  summary: "List the cluster's busiest callers and prefixes of the last 10 to 20 seconds.",
   querystring: bodyOf([], {
     sort: {
       type: "string",
@@ -67,7 +67,7 @@ const usage = answerOf({
 
 export const usageSchema = {
   tags: ["keys"],
-  summary: "Sum the keys and their history by prefix.",
+  summary: "Get the storage used by keys and their history, by prefix.",
   querystring: bodyOf([], {
     prefix: { type: "string", description: "Takes `read` on all of it. Default: all keys." },
     depth: { ...depth, description: "The folders below the prefix. Default 1." },
@@ -95,7 +95,7 @@ const throttle = {
 
 export const listThrottlesSchema = {
   tags: ["cluster"],
-  summary: "List the callers that are slowed down.",
+  summary: "List the throttled callers.",
   querystring: bodyOf([], { timeout_ms: timeoutMsSchema }),
   response: answerOrProblem(
     "The throttles.",
@@ -105,6 +105,6 @@ export const listThrottlesSchema = {
 
 export const setThrottleSchema = {
   ...listThrottlesSchema,
-  summary: "Slow a caller down, or stop that.",
+  summary: "Set or remove a caller's throttle.",
   body: bodyOf(["caller", "calls_per_second"], throttle),
 } as const;

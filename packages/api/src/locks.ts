@@ -47,7 +47,7 @@ export type ClaimBody = FromSchema<typeof claimSchema>;
 export function acquireSchema(kind: LockKind) {
   return {
     tags: [kind],
-    summary: kind === "locks" ? "Acquire a lock." : "Stand for election.",
+    summary: kind === "locks" ? "Acquire a lock." : "Campaign in an election.",
     description: `Succeeds once the lease is the holder. Otherwise the answer is 409 with the code \`lock_held\`. Waiters are
 served in order of arrival, and their leases are renewed for them. One whose connection closes leaves the queue. A
 request that is sent again with the same lease finds its place.
@@ -80,7 +80,7 @@ four times within the time to live and at least every five seconds. The last mes
 export function showLockSchema(kind: LockKind) {
   return {
     tags: [kind],
-    summary: kind === "locks" ? "Show who holds a lock." : "Show or observe who leads.",
+    summary: kind === "locks" ? "Show who holds a lock." : "Get or wait for an election's leader.",
     params,
     querystring: bodyOf([], {
       wait: {
@@ -120,7 +120,7 @@ export function showLockSchema(kind: LockKind) {
 export function releaseSchema(kind: LockKind) {
   return {
     tags: [kind],
-    summary: `${kind === "locks" ? "Release a lock" : "Resign"}, or leave the queue.`,
+    summary: `${kind === "locks" ? "Release a lock" : "Resign from an election"}, or leave the queue.`,
     description:
       "If that has happened already, the reason of the error is `no_claim`; if the lease has ended, `unknown_lease`; if the token is another's, `wrong_token`.",
     params,
@@ -135,7 +135,7 @@ export function releaseSchema(kind: LockKind) {
 
 export const proclaimSchema = {
   tags: ["elections"],
-  summary: "Proclaim: change the value of the leader, without an election.",
+  summary: "Change the value that an election's leader publishes (proclaim).",
   description: "Refused with the code `lock_lost` unless the token is that of the leader.",
   params,
   querystring: bodyOf(["token"], { token: tokenText, timeout_ms: timeoutMsSchema }),

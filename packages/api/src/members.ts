@@ -60,7 +60,7 @@ export type KnownMemberBody = FromSchema<typeof member>;
 
 export const membersSchema = {
   tags: ["cluster"],
-  summary: "Every node known through Raft or gossip, live or dead, with its service.",
+  summary: "List all live and dead nodes known through Raft or gossip.",
   response: {
     200: answerOf({
       success: { type: "boolean" },

@@ -69,7 +69,7 @@ const texts = {
 
 export const metricsSchema = {
   tags: ["metrics"],
-  summary: "Metrics as JSON, or as Prometheus text or OpenMetrics if the client accepts these.",
+  summary: "Get metrics as JSON, Prometheus text or OpenMetrics, depending on Accept.",
   response: {
     200: {
       description: "Metrics",
@@ -98,7 +98,7 @@ export const chosenMetricsSchema = {
 
 export const prometheusSchema = {
   tags: ["metrics"],
-  summary: "Metrics as Prometheus text, or as OpenMetrics if the client prefers that.",
+  summary: "Get metrics as Prometheus text or OpenMetrics, depending on Accept.",
   response: {
     200: {
       description: "Exposition format 0.0.4, or OpenMetrics 1.0",

@@ -17,7 +17,7 @@ const ranges = {
 
 export const registryFeedSchema = {
   tags,
-  summary: "The next page for a copy of the registry.",
+  summary: "Get the next page of updates for an agent's copy of the service registry.",
   querystring: bodyOf([], {
     cursor: text("That of the last page, in base64url. Default: the beginning."),
     rights_version: {
@@ -38,27 +38,27 @@ export const registryFeedSchema = {
 
 export const registryIndexSchema = {
   tags,
-  summary: "An index that includes every acknowledged change of the registry.",
+  summary: "Get a registry index that includes every acknowledged change.",
   response: { 200: index, ...problemResponses },
 } as const;
 
 export const registryPresenceSchema = {
   tags,
-  summary: "Tell the leader that a node lives.",
+  summary: "Send a node's heartbeat to the leader.",
   body: bodyOf([], { node: { type: "string", maxLength: 128 } }),
   response: { 200: index, ...problemResponses },
 } as const;
 
 export const registryCommandSchema = {
   tags,
-  summary: "Execute a command of the registry.",
+  summary: "Apply a change to the service registry.",
   body: bodyOf(["command"], { command: text("In base64, as docs/wire/kv.md describes it.") }),
   response: { 200: index, ...problemResponses },
 } as const;
 
 export const registryGrantsSchema = {
   tags,
-  summary: "Which services the caller may register and discover.",
+  summary: "List the services that the caller may register and discover.",
   querystring: bodyOf([], { role: text("Ask about this role instead. Takes `registry:node`.") }),
   response: answerOrProblem(
     "The grants.",

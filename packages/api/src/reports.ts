@@ -34,8 +34,7 @@ const report = answerOf({
 
 export const reportsSchema = {
   tags: ["cluster"],
-  summary:
-    "What each member says about itself. The node that answers asks them all, also without a leader.",
+  summary: "Collect a status report from every member. Works without a leader.",
   querystring: bodyOf([], {}),
   response: answerOrProblem(
     "At most half a second old. Counters and events begin when a member's process starts.",

@@ -4,7 +4,7 @@ import { problemResponses } from "./problem.ts";
 
 export const caSchema = {
   tags: ["cluster"],
-  summary: "The CA certificates of the node's secrets, first the one in use. 404 without a secret.",
+  summary: "Get the cluster's CA certificates, the active one first. 404 in an unsecured cluster.",
   response: {
     200: { description: "PEM", content: { "text/plain": { schema: { type: "string" } } } },
     ...problemResponses,
@@ -41,7 +41,7 @@ export type SecretsBody = FromSchema<typeof secrets>;
 export const secretsSchema = {
   tags: ["cluster"],
   summary:
-    "The security mode of this node, and the public ids of its secrets. 404 without a secret.",
+    "Get this node's security mode and the public ids of its secrets. 404 in an unsecured cluster.",
   response: { 200: secrets, ...problemResponses },
 } as const;
 
@@ -60,8 +60,7 @@ export type InvitationBody = FromSchema<typeof invitation>;
 
 export const inviteSchema = {
   tags: ["access"],
-  summary:
-    "Create an invitation, which a new member can exchange for the secret once. Only for root.",
+  summary: "Create a single-use invitation for a new member. Requires the cluster secret.",
   body: bodyOf([], {
     ttl_ms: {
       type: "integer",
@@ -82,7 +81,7 @@ export type RedeemedBody = FromSchema<typeof redeemed>;
 
 export const redeemSchema = {
   tags: ["access"],
-  summary: "Exchange the code of an invitation for the secret. Only over TLS.",
+  summary: "Exchange an invitation for the cluster secret. Requires TLS.",
   body: bodyOf(["code"], { code: { type: "string" } }),
   response: { 200: redeemed, ...problemResponses },
 } as const;

@@ -72,7 +72,7 @@ const reason = bodyOf([], { reason: text("For people; at most 1,024 bytes.") });
 
 export const listServicesSchema = {
   tags,
-  summary: "List the services that the caller may discover, in order of their names.",
+  summary: "List the services that the caller may discover, sorted by name.",
   querystring: bodyOf([], {
     prefix: text("Only names that begin with this."),
     after: text("Only names after this one."),
@@ -85,7 +85,7 @@ export const listServicesSchema = {
 
 export const showServiceSchema = {
   tags,
-  summary: "The instances of a service, in order of nodes and ids.",
+  summary: "List a service's instances, sorted by node and id.",
   description: "A service that nobody has registered has none.",
   params: paramsOf({ name }),
   querystring: bodyOf([], {
@@ -107,7 +107,7 @@ export const showServiceSchema = {
 
 export const registerSchema = {
   tags,
-  summary: "Register an instance, or replace it. Its node runs its checks.",
+  summary: "Register or replace a service instance. The instance's node runs its health checks.",
   description: "A check that has not changed keeps its status.",
   params: ofInstance,
   querystring: onNode,
@@ -123,7 +123,7 @@ export const registerSchema = {
 
 export const deregisterSchema = {
   tags,
-  summary: "Remove an instance, also one of a node that is down.",
+  summary: "Deregister a service instance, even if its node is down.",
   params: ofInstance,
   querystring: bodyOf([], { ...onNode.properties, reason: text("For the history.") }),
   response: done,
@@ -131,8 +131,7 @@ export const deregisterSchema = {
 
 export const heartbeatSchema = {
   tags,
-  summary:
-    "Renew a TTL check. Only the node that has the instance takes this, even without a quorum.",
+  summary: "Renew a TTL check. Send this to the instance's own node; no quorum is needed.",
   params: ofInstance,
   querystring: bodyOf([], { node: text("Refuse with 404 unless this is the node's name.") }),
   body: bodyOf([], {
@@ -145,7 +144,7 @@ export const heartbeatSchema = {
 
 export const beginMaintenanceSchema = {
   tags,
-  summary: "Take an instance out of traffic. It counts as critical.",
+  summary: "Put a service instance into maintenance mode, which makes it critical.",
   params: ofInstance,
   querystring: onNode,
   body: reason,
@@ -154,7 +153,7 @@ export const beginMaintenanceSchema = {
 
 export const endMaintenanceSchema = {
   tags,
-  summary: "End the maintenance of an instance.",
+  summary: "End a service instance's maintenance mode.",
   params: ofInstance,
   querystring: onNode,
   response: done,
@@ -162,14 +161,14 @@ export const endMaintenanceSchema = {
 
 export const ownNodeSchema = {
   tags,
-  summary: "Under which name the registry knows the node that answers.",
+  summary: "Get this node's name in the service registry.",
   querystring: bodyOf([], {}),
   response: answer("This node.", { name: string, cut_off: cutOff }),
 } as const;
 
 export const listNodesSchema = {
   tags,
-  summary: "List the nodes of the registry, in order of their names.",
+  summary: "List the registry's nodes, sorted by name.",
   description:
     "Whoever may not discover all services sees only the nodes and instances of the services that they may discover.",
   querystring: bodyOf([], { after: text("Only names after this one."), limit, consistency }),
@@ -178,7 +177,7 @@ export const listNodesSchema = {
 
 export const showNodeSchema = {
   tags,
-  summary: "A node and its instances, in order of their ids.",
+  summary: "Get a node and its service instances, sorted by id.",
   params: ofNode,
   querystring: bodyOf([], { compact, after: text("Only ids after this one."), limit, consistency }),
   response: answer("One page.", {
@@ -191,7 +190,7 @@ export const showNodeSchema = {
 
 export const removeNodeSchema = {
   tags,
-  summary: "Remove a node with its instances. Takes the right to register all services.",
+  summary: "Remove a node and its service instances. Requires permission to register all services.",
   description: "Another node that still runs comes back, with what its settings declare.",
   params: ofNode,
   querystring: bodyOf([], { reason: text("For the history.") }),
@@ -200,7 +199,7 @@ export const removeNodeSchema = {
 
 export const beginNodeMaintenanceSchema = {
   tags,
-  summary: "Take a node's instances out of traffic. Takes the right to register all services.",
+  summary: "Put a node into maintenance mode. Requires permission to register all services.",
   params: ofNode,
   querystring: bodyOf([], {}),
   body: reason,
@@ -209,7 +208,7 @@ export const beginNodeMaintenanceSchema = {
 
 export const endNodeMaintenanceSchema = {
   tags,
-  summary: "End the maintenance of a node.",
+  summary: "End a node's maintenance mode.",
   params: ofNode,
   querystring: bodyOf([], {}),
   response: done,
@@ -217,7 +216,7 @@ export const endNodeMaintenanceSchema = {
 
 export const serviceHistorySchema = {
   tags,
-  summary: "When and why instances and nodes came, failed and left; newest first.",
+  summary: "List when and why service instances and nodes joined, failed or left, newest first.",
   description: "The latest 10,000 events are kept. An agent passes this on to a member.",
   querystring: bodyOf([], {
     service: text("Only events of its instances, and of their nodes."),
@@ -244,7 +243,7 @@ export const serviceMessageSchema = {
 
 export const watchServicesSchema = {
   tags,
-  summary: "Watch many services or all, as Server-Sent Events.",
+  summary: "Watch several or all services, as Server-Sent Events.",
   description: `Each message without a name is the present state of one service; one without instances is gone. A slow
 client gets fewer messages, and always the latest state. If \`more\` is true, the next message has further
 instances of the same state. Messages with a name:
@@ -273,7 +272,7 @@ instances of the same state. Messages with a name:
 
 export const prometheusTargetsSchema = {
   tags,
-  summary: "The instances that have a port, for Prometheus's http_sd_configs.",
+  summary: "List the service instances that have a port, for Prometheus's http_sd_configs.",
   description:
     "The labels begin with `__meta_caucus_`: service, id, node, status, tags (as `,a,b,`), meta_KEY and node_meta_KEY.",
   querystring: bodyOf([], { service, tag, available }),

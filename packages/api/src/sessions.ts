@@ -7,7 +7,7 @@ const querystring = bodyOf([], { timeout_ms: timeoutMsSchema });
 
 export const openSessionSchema = {
   tags: ["keys"],
-  summary: "Open a session, within which a retried write is executed only once.",
+  summary: "Open a session, which makes retried writes idempotent.",
   querystring,
   response: answerOrProblem(
     "The session is open.",
@@ -27,7 +27,7 @@ export const openSessionSchema = {
 
 export const closeSessionSchema = {
   tags: ["keys"],
-  summary: "Close a session. Its writes are refused from then on.",
+  summary: "Close a session. Later writes in that session are rejected.",
   params: {
     type: "object",
     required: ["session"],

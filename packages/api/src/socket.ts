@@ -197,7 +197,7 @@ export const socketMessageSchema = {
 
 export const socketSchema = {
   tags: ["keys"],
-  summary: "One WebSocket for many watches, for renewing leases and for waiting for locks.",
+  summary: "Open a WebSocket for watches, lease renewals and waiting for locks.",
   description: `Every message is a JSON text with a \`kind\`. A client can send:
 
 - \`{"kind":"watch","id":"w1","prefix":"config/"}\` opens a watch, with the fields of \`GET /api/watch\`. The client

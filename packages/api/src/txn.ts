@@ -102,7 +102,7 @@ const result = {
 
 export const txnSchema = {
   tags: ["keys"],
-  summary: "Compare keys, and then read, write and delete others, all at once.",
+  summary: "Run a transaction: compare, read, write and delete keys atomically.",
   description:
     "If all conditions hold, `success` runs, otherwise `failure`. Everything happens in one revision or not at all. A transaction that only reads sees one moment and is not written to the log.",
   querystring: writeQuery,

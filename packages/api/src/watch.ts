@@ -99,7 +99,7 @@ export type WatchQuery = FromSchema<typeof query>;
 
 export const watchSchema = {
   tags: ["keys"],
-  summary: "Watch keys: what changes, as Server-Sent Events. Works on any node.",
+  summary: "Watch keys for changes, as Server-Sent Events.",
   description: `Each message without a name has the events of one revision. Its \`id\` is that revision: a client that
 comes back with it in \`Last-Event-ID\`, as browsers do by themselves, misses nothing and gets nothing twice.
 \`Last-Event-ID\` beats \`revision\`. Messages with a name:

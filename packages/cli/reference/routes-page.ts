@@ -8,18 +8,22 @@ const HEAD = `# Routes
 
 <!-- Written by \`npm run fix\` from the routes that a node declares; changes here are lost. -->
 
-A node shows the bodies and answers of its own API at \`/docs\`. [The HTTP API](http-api.md) describes errors,
-and the dialects, whose routes are not listed here. [The etcd API](etcd-api.md) has its own page.
+A node documents the requests and responses of Caucus's own API at \`/docs\`. [The HTTP API](http-api.md) describes
+errors and the dialects, and [the etcd API](etcd-api.md) has its own page.
 
-With a secret, a route takes [the right](../operating/access.md) in its row. *credential* means that any valid one gets
-in, and is then judged by the keys or services that the request touches. *public* takes none.
+In a secured cluster, a route requires [the permission](../operating/access.md) in its row. *credential* means that any
+valid credential is accepted, and the request is then authorized for the keys or services that it touches. A *public*
+route requires no credential.
 `;
 const OF_CONSUL = `## Consul's API
 
-\`*\` stands for a name or a key. Parameters of all routes, such as \`dc\` and \`wait\`, are left out. A [token of
-Consul](consul-acls.md) is judged by its own rules. [The reference](consul-api.md#differences)
-lists the differences.
+In a path, \`*\` stands for a name or a key. Parameters that all Consul routes accept, such as \`dc\` and \`wait\`, are not
+listed. A [Consul token](consul-acls.md) is authorized by its own ACL rules, and a request without a credential uses the
+anonymous token. The reference lists [the differences from Consul](consul-api.md#differences).
 `;
+
+/** Declared with a credential, but it drops the one that is sent, and the anonymous token may always call it. */
+const LOGIN = "/v1/acl/login";
 
 /** As much of a route of Fastify as the page shows. */
 interface Route {
@@ -39,10 +43,10 @@ export async function routesPage(): Promise<string> {
     .sort((a, b) => compareTexts(`${a.url} ${a.method}`, `${b.url} ${b.method}`));
   const rowOf = ({ access = "public", config, method, schema, url }: Route): string[] => [
     codes([`${method} ${url}`]),
-    /^(public|credential)$/.test(access) ? `*${access}*` : codes([access]),
+    permissionCell(url === LOGIN ? "public" : access),
     codes(config?.takes ?? Object.keys(schema?.querystring?.properties ?? {})),
   ];
-  const head = ["route", "right", "parameters"];
+  const head = ["route", "permission", "parameters"];
   const own = routes.flatMap((route) =>
     route.schema?.summary ? [[...rowOf(route), route.schema.summary]] : [],
   );
@@ -52,6 +56,10 @@ export async function routesPage(): Promise<string> {
     OF_CONSUL,
     table(head, routes.filter(({ url }) => url.startsWith("/v1/")).map(rowOf)),
   ].join("\n");
+}
+
+function permissionCell(access: string): string {
+  return /^(public|credential)$/.test(access) ? `*${access}*` : codes([access]);
 }
 
 async function declaredRoutes(): Promise<Route[]> {

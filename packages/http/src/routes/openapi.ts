@@ -7,7 +7,7 @@ import type { Dialect } from "../route-context.ts";
 
 const SPEC_SCHEMA = {
   tags: ["cluster"],
-  summary: "This document.",
+  summary: "Get the OpenAPI document.",
   response: {
     200: { description: "OpenAPI 3.1", type: "object", additionalProperties: true },
   },
