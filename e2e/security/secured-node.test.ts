@@ -158,7 +158,7 @@ test("mistakes are explained", async () => {
     ["auth role set x read=a*b", 2, /VERBS=PREFIX\*/],
     ["auth role set x fly=a", 2, /read, write, delete/],
     ["auth role delete admin", 2, /admin/],
-    ["node --id 1 --jwt-issuer x", 2, /need all of/],
+    ["node --id 1 --jwt-issuer x", 2, /needs --jwt-keys-file/],
     ["node --id 1 --audit-required", 2, /needs --audit-file/],
     ["node --audit-file x", 2, /needs --id/],
     [`audit verify ${file("ca")}`, 1, /no audit lines/],
