@@ -387,7 +387,7 @@ export const getAuthSettingsSchema = {
 
 export const putAuthSettingsSchema = {
   tags,
-  summary: "Change the cluster's access control settings. Needs state level 11.",
+  summary: "Change the cluster's access control settings.",
   querystring: timeout,
   body: bodyOf(["etcd_users"], settings),
   response: changed,

@@ -223,7 +223,7 @@ export type SummaryBody = FromSchema<typeof summary>;
 
 export const rootSchema = {
   tags: ["cluster"],
-  summary: "The state of the cluster. Browsers are redirected to Swagger UI.",
+  summary: "The gossip state of the cluster. Browsers are redirected to Swagger UI.",
   description:
     "With gossip: Chitchat's JSON, plus the Raft cluster under `raft`. Without gossip: only the Raft cluster.",
   response: {

@@ -27,7 +27,7 @@ export const openSessionSchema = {
 
 export const closeSessionSchema = {
   tags: ["keys"],
-  summary: "Close a session. Later writes in that session are rejected.",
+  summary: "Close an idempotency session. Its later writes are rejected.",
   params: {
     type: "object",
     required: ["session"],

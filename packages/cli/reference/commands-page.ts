@@ -16,16 +16,16 @@ const HEAD = `# Commands
 
 <!-- Written by \`npm run fix\` from the commands in packages/cli/src; changes here are lost. -->
 
-\`caucus COMMAND --help\` explains a command, with the default and the range of each option. *Client* stands for the
-[options that reach a cluster](#client-options), and *node* for [those of a node](../operating/configuration.md).
-*Fencing* stands for the [options that write under a lock](#fencing-options).
+\`caucus COMMAND --help\` explains a command, with the default and the range of each option. Many commands share the
+option groups [*client*](#client-options), to reach a cluster, [*fencing*](#fencing-options), to write under a lock, or
+[*node*](../operating/configuration.md), to configure a node.
 `;
 const OF_CLIENT: AnySchema = CLIENT_SCHEMA;
 
 export async function commandsPage(): Promise<string> {
   const all = await loadAll(COMMANDS);
   const section = (title: string, commands: readonly CommandHelp[]): string =>
-    `## ${title}\n\n${table(["command", "what it does", "options"], commands.flatMap(rowsOf))}`;
+    `## ${title}\n\n${table(["command", "what it does", "options and *option groups*"], commands.flatMap(rowsOf))}`;
   const exits = Object.values(EXIT_CODES).map(({ code, doc }) => [`${code}`, doc]);
   return [
     HEAD,
@@ -47,7 +47,7 @@ export async function commandsPage(): Promise<string> {
     ),
     `## Client options\n\n${meaningsOf(OF_CLIENT)}`,
     `## Fencing options\n\n${meaningsOf(FENCE_SCHEMA)}`,
-    `## Exit codes\n\n${table(["code", "meaning"], exits)}`,
+    `## Exit codes\n\n${table(["exit code of `caucus`", "meaning"], exits)}`,
   ].join("\n");
 }
 
@@ -70,7 +70,7 @@ function rowsOf(command: CommandHelp): string[][] {
 
 function meaningsOf(schema: AnySchema): string {
   const rows = Object.entries(schema).map(([field, { doc }]) => [namesOf(schema, field), doc]);
-  return table(["option", "meaning"], rows);
+  return table(["command-line option", "meaning"], rows);
 }
 
 function namesOf(schema: AnySchema, field: string): string {

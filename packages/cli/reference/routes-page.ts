@@ -9,11 +9,11 @@ const HEAD = `# Routes
 <!-- Written by \`npm run fix\` from the routes that a node declares; changes here are lost. -->
 
 A node documents the requests and responses of Caucus's own API at \`/docs\`. [The HTTP API](http-api.md) describes
-errors and the dialects, and [the etcd API](etcd-api.md) has its own page.
+errors and conventions, and [the etcd API](etcd-api.md) has its own page.
 
-In a secured cluster, a route requires [the permission](../operating/access.md) in its row. *credential* means that any
-valid credential is accepted, and the request is then authorized for the keys or services that it touches. A *public*
-route requires no credential.
+In a secured cluster, a route requires [the permission](../operating/access.md) in its row. A route that accepts
+*any credential* still authorizes each request for the keys or services that it touches. A *public* route requires no
+credential.
 `;
 const OF_CONSUL = `## Consul's API
 
@@ -46,20 +46,22 @@ export async function routesPage(): Promise<string> {
     permissionCell(url === LOGIN ? "public" : access),
     codes(config?.takes ?? Object.keys(schema?.querystring?.properties ?? {})),
   ];
-  const head = ["route", "permission", "parameters"];
+  const head = ["required permission", "query parameters"];
   const own = routes.flatMap((route) =>
     route.schema?.summary ? [[...rowOf(route), route.schema.summary]] : [],
   );
+  const ofConsul = routes.filter(({ url }) => url.startsWith("/v1/")).map(rowOf);
   return [
     HEAD,
-    `## Our API\n\n${table([...head, "what it does"], own)}`,
+    `## Our API\n\n${table(["HTTP route", ...head, "what it does"], own)}`,
     OF_CONSUL,
-    table(head, routes.filter(({ url }) => url.startsWith("/v1/")).map(rowOf)),
+    table(["supported route of the Consul API", ...head], ofConsul),
   ].join("\n");
 }
 
 function permissionCell(access: string): string {
-  return /^(public|credential)$/.test(access) ? `*${access}*` : codes([access]);
+  if (access === "credential") return "*any credential*";
+  return access === "public" ? "*public*" : codes([access]);
 }
 
 async function declaredRoutes(): Promise<Route[]> {

@@ -29,7 +29,7 @@ export const HTTP_OPTIONS: NumberOptions<HttpLimits> = {
     min: 1_024,
     max: 1_024 * MIB,
     unit: "bytes",
-    doc: "The largest request body. JSON can need six bytes for each byte of a value. Requests above 32 KiB share a budget of four times this, and wait while it is full. Unless this is set, that budget shrinks with --memory-mb.",
+    doc: "The largest request body. JSON can need six bytes for each byte of a value. Requests above 32 KiB share a memory budget of four times this.",
   },
   eventClientsMax: {
     default: 64,

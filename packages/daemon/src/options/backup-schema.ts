@@ -33,7 +33,7 @@ export const BACKUP_SCHEMA = {
   backupKeep: {
     ...declared(
       { default: 7, max: 10_000, unit: "files" },
-      "How many backups of this cluster stay in the directory. Older ones are deleted once a new one is saved, except the last backup of the previous state level, and the last backup for which --backup-command has succeeded.",
+      "How many backups of this cluster stay in the directory. Older ones are deleted once a new one is saved, except the last backup before the cluster version rose, and the last backup for which --backup-command has succeeded.",
     ),
     requires: ["backupDir"],
   },
@@ -43,7 +43,7 @@ export const BACKUP_SCHEMA = {
     defaultText: "none",
     appliesTo: "member",
     requires: ["backupDir"],
-    doc: "Runs in /bin/sh after each scheduled backup, whose path is in $BACKUP_FILE, to encrypt or upload it. If the command fails, it is retried each minute. Meanwhile the backups are reported as failing, but their files are kept and their schedule continues.",
+    doc: "Runs in /bin/sh after each scheduled backup, whose path is in $BACKUP_FILE, to encrypt or upload it. A failed command is retried each minute.",
   },
   backupCommandTimeoutMs: {
     ...declared(

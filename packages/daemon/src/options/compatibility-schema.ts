@@ -3,7 +3,7 @@ import type { AnySchema } from "@caucus/cli-base/internal";
 import { GOSSIP_CLUSTER, SERVICE_TYPES } from "@caucus/node/defaults";
 
 export const COMPATIBILITY_ABOUT =
-  "Caucus also replaces five small programs in Rust, which examples/ describes. Only their users need these options. If no other setting gives a log level, the default level in RUST_LOG counts.";
+  "Caucus also replaces five small programs in Rust, which examples/ describes. Only users of those programs need the options below. If no other setting gives a log level, the default level in RUST_LOG counts.";
 
 export const COMPATIBILITY_SCHEMA = {
   forwardWrites: {
@@ -24,7 +24,7 @@ export const COMPATIBILITY_SCHEMA = {
     choices: SERVICE_TYPES,
     defaultText: "api_gateway",
     excludes: ["noGossip"],
-    doc: "The service that this node announces. Consul's API and DNS show it only if this option names it.",
+    doc: "The example service that this node announces by gossip. Consul's API and DNS show it only if this option names it.",
   },
   shard: {
     type: "integer",
@@ -32,7 +32,7 @@ export const COMPATIBILITY_SCHEMA = {
     max: Number.MAX_SAFE_INTEGER,
     default: 0,
     excludes: ["noGossip"],
-    doc: "The shard of the service, if it has shards.",
+    doc: "The shard that --service announces, if it has shards.",
   },
   demo: {
     type: "flag",
@@ -52,7 +52,7 @@ export const COMPATIBILITY_SCHEMA = {
       "shard",
     ],
     hint: "it sets that for its five nodes, and takes --listen, --gossip-addr, --cluster-id and the options for the timing of gossip",
-    doc: "Instead, runs five nodes with different services in this terminal: HTTP on ports 10001 to 10005, gossip on 11001 to 11005. --listen and --gossip-addr set the first port of each.",
+    doc: "Runs a demo of five gossiping nodes with different services in this terminal: HTTP on ports 10001 to 10005, gossip on 11001 to 11005. --listen and --gossip-addr set the first port of each.",
   },
   maxOpenFiles: {
     type: "integer",

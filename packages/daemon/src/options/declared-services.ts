@@ -47,7 +47,7 @@ const OWN_IDS = ["caucus", "caucus-announced"];
 export const SERVICES_OPTION: TableListOption = {
   type: "tables",
   settableBy: "file",
-  doc: "Instances that this node registers, each under the heading [[services]]: name, id, address, port, tags, meta, weight, warning_weight and [[services.checks]]. docs/guides/services.md describes them.",
+  doc: "Service instances that this node registers, each under the heading [[services]]: name, id, address, port, tags, meta, weight, warning_weight and [[services.checks]]. docs/guides/services.md describes them.",
   keys: KEYS,
   problemOf(table: Declared, earlier: readonly Declared[]) {
     if (table.name === undefined) return "name is missing";

@@ -36,7 +36,7 @@ export const GOSSIP_SCHEMA = {
     choices: ["auto", "mixed", "off"],
     default: "auto",
     excludes: ["noGossip"],
-    doc: "With a secret: auto encrypts and authenticates gossip as --security-mode says. off leaves gossip open to everybody, for clusters with nodes of the Rust library. mixed is the step between the two.",
+    doc: "With a secret: auto encrypts and authenticates gossip as --security-mode says. off leaves gossip open to everybody, for nodes of the Rust library Chitchat. mixed is the step between the two.",
   },
   intervalMs: {
     ...declared(GOSSIP_OPTIONS.gossipIntervalMs, "The time between two rounds of gossip."),
@@ -60,7 +60,7 @@ export const GOSSIP_SCHEMA = {
   markedForDeletionGraceMs: {
     ...declared(
       GOSSIP_OPTIONS.markedForDeletionGraceMs,
-      "How long to keep the tombstone of a deleted key. A node that was away for longer may miss the deletion. Use the same value on all nodes.",
+      "How long to keep the tombstone of a deleted gossip key. A node that was away for longer may miss the deletion. Use the same value on all nodes.",
     ),
     excludes: ["noGossip"],
   },

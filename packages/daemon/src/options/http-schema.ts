@@ -10,7 +10,7 @@ export const HTTP_SCHEMA = {
     type: "choice-list",
     choices: DIALECTS,
     default: DIALECTS,
-    doc: "The other APIs to serve besides /api, at the root and under /dialects.",
+    doc: "The HTTP APIs of other systems to serve, at the root and under /dialects.",
   },
   healthAddr: {
     type: "address",

@@ -20,7 +20,7 @@ export const REGISTRY_SCHEMA = {
   },
   leaveOnStop: {
     type: "flag",
-    doc: "Removes this node and its instances from the registry when it stops. Otherwise a stop counts as a restart, and they stay for --restart-grace-ms.",
+    doc: "Removes this node and its instances from the service registry when it stops. Otherwise they stay for --restart-grace-ms.",
   },
   restartGraceMs: declared(
     { default: RESTART_GRACE_MS, min: 1, max: 3_600_000, unit: "ms" },

@@ -68,7 +68,7 @@ function save(path: string, text: string): void {
 
 const LIST = defineCommand({
   name: "profile list",
-  summary: "lists the profiles",
+  summary: "lists the saved connection profiles",
   about: ["Shows the addresses of each profile, and the file with its credential."],
   schema: { json: CLIENT_SCHEMA.json },
   async run(flags, context) {
@@ -88,7 +88,7 @@ const LIST = defineCommand({
 
 const DELETE = defineCommand({
   name: "profile delete",
-  summary: "deletes a profile",
+  summary: "deletes a connection profile",
   about: ["The files that the profile names are kept, and its token stays valid."],
   positionals: [NAME],
   schema: {},

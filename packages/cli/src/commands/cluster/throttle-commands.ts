@@ -27,7 +27,7 @@ function printThrottles(
 
 const SET = defineChange({
   name: "throttle set",
-  summary: "slows a caller down",
+  summary: "rate-limits a user or client address",
   about: [
     "Calls beyond the rate wait for up to a second, and are refused if that is not enough. A throttle on an address applies only to its unauthenticated calls.",
   ],
@@ -56,7 +56,7 @@ const SET = defineChange({
 
 const LIST = defineCommand({
   name: "throttle list",
-  summary: "lists the callers that are slowed down",
+  summary: "lists the throttled callers",
   about: ["Shows the rate that each caller is allowed at each member."],
   schema: CLIENT_SCHEMA,
   run: async (flags, context) =>

@@ -10,7 +10,7 @@ import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 
 const STATUS: CliCommand = defineCommand({
   name: "cluster upgrade status",
-  summary: "shows the state level of the cluster, and which members hold it back",
+  summary: "shows the state level (cluster version), and which members hold it back",
   about: [
     "New kinds of commands are used only from the next state level on. The level rises by itself once every member runs a version that knows it, and none has --hold-state-level. Until then you can return each node to its old version.",
   ],

@@ -24,7 +24,7 @@ import { testNodes } from "./test-nodes.ts";
 
 const STATUS: CliCommand = defineCommand({
   name: "cluster status",
-  summary: "shows which nodes of a directory are running, and where",
+  summary: "shows which local nodes of --conf-dir are running, and where",
   about: ["Shows which nodes are running. caucus status shows what they know about each other."],
   schema: DIRECTORY_SCHEMA,
   run: (flags, context) =>
@@ -141,7 +141,7 @@ const TEST: CliCommand = defineCommand({
 
 const CLEAN: CliCommand = defineCommand({
   name: "cluster clean",
-  summary: "removes only the logs of the nodes of a directory",
+  summary: "removes only the logs of the nodes of --conf-dir",
   about: ["Removes the log files. Empties those of running nodes."],
   schema: DIRECTORY_SCHEMA,
   run: (flags, context) =>
@@ -192,13 +192,13 @@ export const LOCAL_COMMANDS: readonly CliCommand[] = [
   CLEAN,
   cleanDataCommand(
     "cluster clean-data",
-    "removes all data of the nodes of a directory",
+    "removes all data of the nodes of --conf-dir",
     "Removes the data directories of the nodes, with everything in them.",
     false,
   ),
   cleanDataCommand(
     "cluster clean-all",
-    "removes the data and the logs of the nodes of a directory",
+    "removes the data and the logs of the nodes of --conf-dir",
     "Removes the data directories of the nodes, with everything in them, and the logs.",
     true,
   ),

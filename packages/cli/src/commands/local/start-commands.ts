@@ -78,7 +78,7 @@ type StartFlags = FlagsOf<typeof START_SCHEMA>;
 
 export const START_COMMAND: CliCommand = defineCommand({
   name: "cluster start",
-  summary: "starts the nodes of a directory and waits until they are ready",
+  summary: "starts the local nodes of --conf-dir and waits until they are ready",
   about: [
     "Starts one node per configuration file, one after the other, as background processes that keep running after this command has ended and the terminal is closed. Skips nodes that are already running. Reads all files first, and starts nothing if one is invalid or if two nodes use the same port.",
     "Relative paths in the files are relative to the working directory, not to the file.",
@@ -169,7 +169,7 @@ async function whyNotReady({ client, endpoint, node }: NodeConf): Promise<string
 
 export const RESTART_COMMAND: CliCommand = defineCommand({
   name: "cluster restart",
-  summary: "stops and starts the nodes of a directory",
+  summary: "restarts the local nodes of --conf-dir",
   about: ["Stops all nodes, or only one, and starts them again."],
   positionals: [LEVEL],
   schema: { ...START_SCHEMA, ...STOP_OPTION },
@@ -224,7 +224,7 @@ function claimsOf({ addresses, dataDir, label }: NodeConf): readonly Claim[] {
 
 export const STOP_COMMAND: CliCommand = defineCommand({
   name: "cluster stop",
-  summary: "stops the nodes of a directory",
+  summary: "stops the local nodes of --conf-dir",
   about: [
     "Stops the nodes, one after the other, and kills those that do not stop in time. Ignores nodes that are not running. Checks that the process in a PID file really is the node, and never stops another program.",
   ],

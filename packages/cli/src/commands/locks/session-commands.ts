@@ -5,7 +5,7 @@ import { defineChange } from "../client/fence.ts";
 
 const OPEN = defineChange({
   name: "session open",
-  summary: "opens a session, and prints its id",
+  summary: "opens a session for idempotent retries, and prints its id",
   about: ["The session ends after ten minutes without a write."],
   schema: CLIENT_SCHEMA,
   async run(flags, context) {
@@ -17,7 +17,7 @@ const OPEN = defineChange({
 
 const CLOSE = defineChange({
   name: "session close",
-  summary: "closes a session",
+  summary: "closes an idempotency session",
   about: [
     "Writes in the session are refused from then on. Exits with 8 if the session does not exist.",
   ],

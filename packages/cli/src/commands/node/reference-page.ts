@@ -17,7 +17,7 @@ const HEAD = `# Configuration of a node
 <!-- Written by \`npm run fix\` from the schemas in packages/daemon/src/options; changes here are lost. -->
 
 Set an option of \`caucus node\` with a flag, an environment variable or, with few exceptions, in a configuration
-file. The first of these that has a value counts:
+file. An option takes its value from the first of these sources that sets it:
 
 1. the flag: \`--data-dir DIR\` or \`--data-dir=DIR\`; dashes and underscores are the same;
 2. the environment variable: \`CAUCUS_\` and the name in capitals, like \`CAUCUS_DATA_DIR\`; empty ones are ignored;
@@ -25,15 +25,13 @@ file. The first of these that has a value counts:
 4. the default.
 
 Unknown flags and keys are errors, and so is an option that is set twice in one place. \`caucus config show\`, with the
-same flags, prints every value and where it comes from. Paths are relative to the working directory, and \`~\` is not
-expanded. Every file that Caucus parses may be UTF-8, or UTF-16 with a byte order mark. A range is one of integers,
-unless it says "a number".
+same flags, prints every value and where it comes from. Paths in options are relative to the working directory, and
+\`~\` is not expanded. Caucus reads text files as UTF-8, or UTF-16 with a byte order mark.
 
-- \`CAUCUS_LOG\` is short for \`CAUCUS_LOG_LEVEL\`.
 - \`CAUCUS_NODE_ID\` is refused, because it could mean the node id or the gossip name: use \`CAUCUS_ID\` or
   \`CAUCUS_NODE_NAME\`.
-- An unknown \`CAUCUS_\` variable causes a warning. It stops a command only if it is a near miss, like
-  \`CAUCUS_DATADIR\`, or names an option that must be a flag. Those that Kubernetes sets for a service are ignored.
+- An unknown \`CAUCUS_\` variable causes a warning, or an error if it is a near miss, like \`CAUCUS_DATADIR\`, or names an
+  option that must be a flag. The \`CAUCUS_\` variables that Kubernetes sets for a service are ignored.
 
 The configuration file of one of three nodes:
 
@@ -62,7 +60,7 @@ export function referencePage(groups: readonly OptionGroup[]): string {
     ...groups.flatMap(({ about, schema, title }) => [
       `## ${title}\n`,
       ...(about === undefined ? [] : [`${about.replace(/(.{100,118}) /g, "$1\n")}\n`]),
-      "| key | default | allowed | |",
+      "| node option | default | allowed | meaning |",
       "|---|---|---|---|",
       ...Object.entries(schema).map(([field, spec]) => optionRow(field, spec)),
       "",
@@ -84,7 +82,8 @@ function optionRow(field: string, spec: OptionSpec): string {
   const only = ONLY[spec.settableBy ?? ""] ?? "";
   const cells = [
     names.map((name) => `\`${name}\``).join(", "),
-    defaultText(spec) ?? "none",
+    // The range in the next column has the unit.
+    defaultText(spec)?.replace(/^(\d+) \w+$/, "$1") ?? "none",
     shortAllowedText(spec),
     [spec.doc, ...rulesText(spec)].join(" ") + only,
   ];
@@ -93,7 +92,7 @@ function optionRow(field: string, spec: OptionSpec): string {
 
 function shortAllowedText(spec: OptionSpec): string {
   const short = SHORT_TYPES[spec.type];
-  return short ?? allowedText(spec).replace(/^an integer (from|of) |^one of /, "");
+  return short ?? allowedText(spec).replace(/^an integer (from|of) |^one of |, and not empty$/, "");
 }
 
 function furtherKeys(groups: readonly OptionGroup[]): readonly string[] {
@@ -101,8 +100,8 @@ function furtherKeys(groups: readonly OptionGroup[]): readonly string[] {
   const same = [...FURTHER_KEYS].filter(([, field]) => schema[field] !== undefined);
   return [
     "## Further keys of a configuration file\n",
-    "Names and sections from the configuration files of raft-cluster (examples/raft-cluster):\n",
-    "| key | same as |",
+    "A configuration file may also use the keys of rockraft's cluster example (examples/raft-cluster):\n",
+    "| alternative key in a configuration file | same as the option |",
     "|---|---|",
     ...same.map(([key, field]) => `| \`${key}\` | \`${keyOf(field)}\` |`),
     ...[...IMPLIED_KEYS].map(
@@ -111,7 +110,7 @@ function furtherKeys(groups: readonly OptionGroup[]): readonly string[] {
     ),
     ...[...REFUSED_KEYS].map(([key, reason]) => `| \`${key}\` | refused: ${reason} |`),
     "",
-    "In a configuration file, `node_id` is the node id of `--id`, an integer. The flag `--node_id` is `node_name` here.",
+    "In a configuration file, `node_id` means `--id`, whereas the flag `--node_id` means `--node-name`.",
     "",
   ];
 }

@@ -28,7 +28,7 @@ const CREATE_COMMAND: CliCommand = defineCommand({
 
 const AGENT_COMMAND: CliCommand = defineCommand({
   name: "secret agent",
-  summary: "prints the weaker secret for agents",
+  summary: "derives the agents' less privileged secret",
   about: [
     "Prints one line for each secret of the cluster. With it, an agent can gossip and verify the members, but it can't become a member or root.",
   ],

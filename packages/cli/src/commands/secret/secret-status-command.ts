@@ -17,7 +17,7 @@ interface Survey {
 
 export const SECRET_STATUS_COMMAND: CliCommand = defineCommand({
   name: "secret status",
-  summary: "shows which secrets each node has, and which step is safe now",
+  summary: "shows which secrets each node has, and which rotation step is safe now",
   about: [
     "Queries every member, and reads the secrets of the live agents from gossip and the registry. Use it between the steps of a rotation, and while you secure a running cluster. The exit code is 11 as long as you must wait.",
   ],

@@ -39,7 +39,7 @@ type RunFlags = FlagsOf<typeof RUN_SCHEMA>;
 
 export const RUN_COMMAND: CliCommand = defineChange({
   name: "service run",
-  summary: "runs a command, which is registered for as long as it lives",
+  summary: "runs a command, and registers it as a service while it runs",
   about: [
     "Registers an instance, starts the command, and sends heartbeats. With --http, --tcp or --grpc, it gets traffic only once that check passes too. The command runs on while the cluster can't be reached.",
     "A signal that ends the command (SIGHUP only on a terminal) first deregisters the instance, and is then forwarded. The command's exit code becomes that of caucus. If caucus is killed, so is the command, and the instance is critical after --ttl-ms. The command can use standard input and output, but not /dev/tty, and Ctrl+Z does nothing.",

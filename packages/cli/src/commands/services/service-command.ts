@@ -93,7 +93,7 @@ const NODES = defineCommand({
 
 const WATCH = defineCommand({
   name: "service watch",
-  summary: "prints the instances, and then each one that changes",
+  summary: "prints service instances, and then each one that changes",
   about: ["Runs until it is stopped. With --json, each line is a service with all its instances."],
   positionals: [
     { name: "NAME", doc: "Up to 100 services. Default: all.", optional: true, isRest: true },

@@ -21,14 +21,14 @@ export const AUTOPILOT_OPTIONS: NumberOptions<AutopilotConfig> = {
     default: 300_000,
     max: 30 * DAY_MS,
     unit: "ms",
-    doc: "With automatic membership: how long a voter must be silent, in gossip and in Raft, before a spare learner replaces it.",
+    doc: "How long a voter must be silent, in gossip and in Raft, before automatic membership replaces it with a learner.",
   },
   settleMs: {
     default: 10_000,
     min: 0,
     max: 3_600_000,
     unit: "ms",
-    doc: "With automatic membership: the minimum time between two changes of the voters.",
+    doc: "The minimum time between two automatic changes of the voters.",
   },
 };
 
