@@ -401,7 +401,9 @@ async function askUntilFailure(address: HttpAddress): Promise<unknown> {
   }
 }
 
-test("H19: who connects while the server closes is answered or refused, and never cut off", async () => {
+test("H19: who connects while the server closes is answered or refused, and never cut off", async (t) => {
+  // The server listens for at most 100 ms more, in which it must accept all of these clients.
+  steadyTime(t);
   const server = await createHttpServer({ service: createFakeKvService() });
   const address = await server.listen("127.0.0.1", 0);
   const clients = Array.from({ length: 16 }, () => askUntilFailure(address));
