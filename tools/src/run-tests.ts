@@ -18,8 +18,6 @@ const LONG_FILE_TIMEOUT_MS = 7_200_000;
  * once, those that depend on real time become unreliable.
  */
 const CONCURRENCY = Math.min(availableParallelism() + 1, 4);
-/** The first stage runs its clusters in steady time, so more of them can wait for elections at once. */
-const SHORT_CONCURRENCY = Math.min(availableParallelism() + 3, 8);
 /** Long tests and other programs load a machine fully, and some count a lost leader as a fault. */
 const LONG_CONCURRENCY = Math.min(Math.ceil(availableParallelism() / 2), 4);
 /** Is set once the runner has started itself again in namespaces of its own. */
@@ -51,9 +49,7 @@ async function main(): Promise<void> {
   const timeoutMs = isLong ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
   giveChildrenDeadline(timeoutMs);
   if (isLight) preload("end-after-failure.js");
-  const lightJobs =
-    suite === "short" && selection.pathParts.length === 0 ? SHORT_CONCURRENCY : CONCURRENCY;
-  const jobs = selection.jobs ?? (isLight ? lightJobs : LONG_CONCURRENCY);
+  const jobs = selection.jobs ?? (isLight ? CONCURRENCY : LONG_CONCURRENCY);
   const ordered = longestFirst(selected, workspacesOf(root));
   const folder = mkdtempSync(join(tmpdir(), "caucus-tests-"));
   const files = isLight
