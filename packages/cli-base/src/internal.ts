@@ -27,7 +27,6 @@ export { deniedDirectory } from "./data-directory/denied-directory.ts";
 export {
   directoryFailed,
   FIRST_NODE_SCHEMA,
-  type FirstNodeFlags,
   newClusterText,
 } from "./data-directory/first-node.ts";
 export { HELD_LEVELS } from "./data-directory/held-levels.ts";
@@ -58,7 +57,6 @@ export {
   type AnySchema,
   allDeclared,
   allowedText,
-  type ChoiceOption,
   type DeclaredOption,
   declared,
   defaultText,

@@ -6,7 +6,6 @@ export { planMemory } from "./options/memory-plan.ts";
 export {
   checkNodeOptions,
   LOG_SCHEMA,
-  type LogFlags,
   NODE_GROUPS,
   NODE_SCHEMA,
   type NodeFlags,

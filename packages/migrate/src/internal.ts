@@ -7,8 +7,5 @@ export { AS_PRINTED, isEncodedText } from "./formats/store-dumps.ts";
 export {
   FROM_CONSUL_SCHEMA,
   FROM_ETCD_SCHEMA,
-  type FromConsulFlags,
-  type FromEtcdFlags,
   TARGET_SCHEMA,
-  type TargetFlags,
 } from "./moving-schema.ts";

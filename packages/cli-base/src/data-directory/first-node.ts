@@ -2,7 +2,7 @@
 
 import { CaucusError } from "@caucus/base";
 import { ExitError, isDiskFull, systemCode } from "../command/exit-codes.ts";
-import type { AnySchema, FlagsOf } from "../options/option-schema.ts";
+import type { AnySchema } from "../options/option-schema.ts";
 import { deniedDirectory } from "./denied-directory.ts";
 import { withInodes } from "./inodes.ts";
 
@@ -15,8 +15,6 @@ export const FIRST_NODE_SCHEMA = {
     doc: "The storage engine. It may differ from the engine of the old cluster.",
   },
 } as const satisfies AnySchema;
-
-export type FirstNodeFlags = FlagsOf<typeof FIRST_NODE_SCHEMA>;
 
 interface FirstNode {
   readonly cluster: string;

@@ -48,8 +48,6 @@ export const LOG_SCHEMA = {
   },
 } as const satisfies AnySchema;
 
-export type LogFlags = FlagsOf<typeof LOG_SCHEMA>;
-
 /** Election and heartbeat timing; the same for every member of a cluster. */
 const TIMING_SCHEMA = {
   electionTimeoutMs: declared(
