@@ -22,6 +22,8 @@ export class Bystander {
   readonly #signal: AbortSignal;
   /** Undefined once a compaction has ended the watch. */
   #seen: Set<string> | undefined = new Set();
+  /** The last call of each kind that must go on. */
+  readonly #promisedCalls = new Map<string, Promise<unknown>>();
   #writes = 0;
   #lastKey = "";
 
@@ -62,6 +64,8 @@ export class Bystander {
     await eventually(`a rival of ${name} gets an answer`, async () => {
       if (await api.tryLock(at, await api.grant(at), name)) this.#note("a rival has got its lock");
     });
+    // A call that is still held up would otherwise be aborted unnoticed.
+    await Promise.all(this.#promisedCalls.values());
   }
 
   async #write(): Promise<void> {
@@ -80,12 +84,18 @@ export class Bystander {
 
   /** `promised` names a call that must go on, except in an outage. Others may fail or wait. */
   async #repeat(call: (succeededMs: number) => Promise<unknown>, promised?: string): Promise<void> {
+    let gapBeganMs = this.#scene.steadyMs();
     for (let succeededMs = performance.now(); !this.#signal.aborted; await sleep(PAUSE_MS)) {
       const sinceMs = succeededMs;
-      const failure = await call(succeededMs).then(() => undefined, String);
-      if (failure === undefined) succeededMs = performance.now();
+      const outcome = call(succeededMs).then(() => undefined, String);
+      if (promised) this.#promisedCalls.set(promised, outcome);
+      const failure = await outcome;
+      const gapMs = this.#scene.steadyMs() - gapBeganMs;
+      if (failure === undefined) {
+        succeededMs = performance.now();
+        gapBeganMs += gapMs;
+      }
       if (!promised || hadOutage(this.#scene, sinceMs)) continue;
-      const gapMs = performance.now() - sinceMs;
       this.#scene.longestGapMs = Math.max(this.#scene.longestGapMs, gapMs);
       if (gapMs > HELD_UP_MS_MAX)
         this.#note(`a ${promised} was held up: ${failure ?? "it was answered late"}`);

@@ -7,6 +7,7 @@ import { KNOWN_STATE_LEVEL } from "@caucus/node";
 import { createSecret } from "@caucus/security";
 
 const DISK_MIB = 72;
+const TURN_MS_MAX = 100;
 
 export interface SetUp {
   readonly hasSecret: boolean;
@@ -38,6 +39,8 @@ export interface Scene extends SetUp {
   /** Whether a deletion of those has begun. */
   isDeleting?: boolean;
   readonly outages: Outage[];
+  /** The clock for the gaps between calls; see {@link startSteadyClock}. */
+  readonly steadyMs: () => number;
   /** The longest time between two successes of a call that must go on, outside of outages. */
   longestGapMs: number;
   readonly violations: Set<string>;
@@ -74,10 +77,28 @@ export async function startScene(t: TestContext, setUp: SetUp): Promise<Scene> {
     acknowledged: [],
     oldKeys: [],
     outages: [],
+    steadyMs: startSteadyClock(t),
     longestGapMs: 0,
     violations: new Set(),
     backupFile: `${cluster.members.secretFile}.backup`,
   };
+}
+
+/**
+ * Counts a turn of this event loop as at most `TURN_MS_MAX`. On a small machine, a burst leaves each
+ * process a sixth of a core, so that every hop of a call takes several times as long. A node that holds
+ * a call up does not lengthen the turns here, so that time counts in full.
+ */
+function startSteadyClock(t: TestContext): () => number {
+  let countedMs = 0;
+  let turnBeganMs = performance.now();
+  const read = (): number => countedMs + Math.min(TURN_MS_MAX, performance.now() - turnBeganMs);
+  const timer = setInterval(() => {
+    countedMs = read();
+    turnBeganMs = performance.now();
+  }, TURN_MS_MAX / 10);
+  t.after(() => clearInterval(timer));
+  return read;
 }
 
 /** Whether there has been an outage since that time. With `node`, only one that breaks its streams counts. */
