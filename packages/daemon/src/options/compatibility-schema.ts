@@ -1,23 +1,15 @@
 /** The options that exist only so that the scripts and files of the five original systems keep working. */
 import type { AnySchema } from "@caucus/cli-base/internal";
-import { GOSSIP_CLUSTER, SERVICE_TYPES } from "@caucus/node/defaults";
+import { SERVICE_TYPES } from "@caucus/node/defaults";
 
 export const COMPATIBILITY_ABOUT =
-  "Caucus also replaces five small programs in Rust, which examples/ describes. Only users of those programs need the options below. If no other setting gives a log level, the default level in RUST_LOG counts.";
+  "These options exist only for users of the five Rust programs that Caucus also replaces; see examples/. If no option sets the log level, a node takes it from the environment variable RUST_LOG.";
 
 export const COMPATIBILITY_SCHEMA = {
   forwardWrites: {
     type: "flag",
     default: true,
     doc: "Whether a follower forwards writes to the leader. If false, it refuses them and names the leader.",
-  },
-  clusterId: {
-    type: "text",
-    placeholder: "NAME",
-    default: GOSSIP_CLUSTER,
-    excludes: ["noGossip"],
-    doc: "The name of the gossip cluster. Nodes ignore nodes of other gossip clusters.",
-    bytesMax: 1_024,
   },
   service: {
     type: "choice",

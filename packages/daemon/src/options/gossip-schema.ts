@@ -1,5 +1,5 @@
 import { type AnySchema, declared } from "@caucus/cli-base/internal";
-import { GOSSIP_OPTIONS } from "@caucus/node/defaults";
+import { GOSSIP_CLUSTER, GOSSIP_OPTIONS } from "@caucus/node/defaults";
 
 export const GOSSIP_SCHEMA = {
   noGossip: {
@@ -30,6 +30,14 @@ export const GOSSIP_SCHEMA = {
     type: "address-list",
     aliases: ["seeds", "seed-gossip-addrs"],
     doc: "Gossip addresses of other nodes, to find the cluster. Names are resolved again every minute. Without seeds, a node that uses one port for everything tries the addresses of --join. With --no-gossip: HTTP addresses of members.",
+  },
+  clusterId: {
+    type: "text",
+    placeholder: "NAME",
+    default: GOSSIP_CLUSTER,
+    excludes: ["noGossip"],
+    doc: "The name of the gossip cluster. Nodes ignore nodes of other gossip clusters.",
+    bytesMax: 1_024,
   },
   gossipSeal: {
     type: "choice",

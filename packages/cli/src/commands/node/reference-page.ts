@@ -16,24 +16,21 @@ const HEAD = `# Configuration of a node
 
 <!-- Written by \`npm run fix\` from the schemas in packages/daemon/src/options; changes here are lost. -->
 
-Set an option of \`caucus node\` with a flag, an environment variable or, with few exceptions, in a configuration
-file. An option takes its value from the first of these sources that sets it:
+Set an option of \`caucus node\` with a flag (\`--data-dir DIR\` or \`--data-dir=DIR\`), an environment variable
+(\`CAUCUS_DATA_DIR\`) or, with few exceptions, in a configuration file in TOML (\`data_dir = "DIR"\`). A flag overrides an
+environment variable, which overrides the configuration file. Name the configuration file with \`--conf\`, \`--config\` or
+\`CAUCUS_CONF\`. In flags, dashes and underscores are the same. A node ignores empty environment variables.
 
-1. the flag: \`--data-dir DIR\` or \`--data-dir=DIR\`; dashes and underscores are the same;
-2. the environment variable: \`CAUCUS_\` and the name in capitals, like \`CAUCUS_DATA_DIR\`; empty ones are ignored;
-3. the configuration file in TOML given by \`--conf FILE\`, \`--config FILE\` or \`CAUCUS_CONF\`: \`data_dir = "DIR"\`;
-4. the default.
-
-Unknown flags and keys are errors, and so is an option that is set twice in one place. \`caucus config show\`, with the
-same flags, prints every value and where it comes from. Paths in options are relative to the working directory, and
-\`~\` is not expanded. Caucus reads text files as UTF-8, or UTF-16 with a byte order mark.
+A node rejects unknown flags and configuration keys, and an option that is set twice in one place. \`caucus config show\`,
+with a node's flags, prints each option's value and where it comes from. Paths in options are relative to the working
+directory, and \`~\` is not expanded. Caucus reads text files as UTF-8, or UTF-16 with a byte order mark.
 
 - \`CAUCUS_NODE_ID\` is refused, because it could mean the node id or the gossip name: use \`CAUCUS_ID\` or
   \`CAUCUS_NODE_NAME\`.
 - An unknown \`CAUCUS_\` variable causes a warning, or an error if it is a near miss, like \`CAUCUS_DATADIR\`, or names an
   option that must be a flag. The \`CAUCUS_\` variables that Kubernetes sets for a service are ignored.
 
-The configuration file of one of three nodes:
+This configuration file starts the first of three members:
 
 \`\`\`toml
 node_id = 1
@@ -100,7 +97,7 @@ function furtherKeys(groups: readonly OptionGroup[]): readonly string[] {
   const same = [...FURTHER_KEYS].filter(([, field]) => schema[field] !== undefined);
   return [
     "## Further keys of a configuration file\n",
-    "A configuration file may also use the keys of rockraft's cluster example (examples/raft-cluster):\n",
+    "For compatibility, a configuration file may also use the keys of the Rust library rockraft's example:\n",
     "| alternative key in a configuration file | same as the option |",
     "|---|---|",
     ...same.map(([key, field]) => `| \`${key}\` | \`${keyOf(field)}\` |`),
