@@ -38,7 +38,7 @@ const ADVICE: Readonly<Record<string, string>> = {
     "--consul-token-file or CONSUL_HTTP_TOKEN must have a token with the policy global-management; with builtin/global-read-only, the tokens are left behind",
 };
 
-const OF_AGENTS = "The guide moving-from-consul.md shows how to start the agents.";
+const OF_AGENTS = "See docs/guides/consul.md for how to start the agents.";
 
 export async function importFromConsul(
   flags: FromConsulFlags & MoveFlags,
