@@ -5,7 +5,7 @@ export {
   tuneCollector,
   withLeastMemory,
 } from "./process/garbage-collector.ts";
-export { bytesOf, bytesWithProgress, firstLine, interruptible } from "./process/interruptible.ts";
+export { bytesWithProgress, chunksOf, firstLine, interruptible } from "./process/interruptible.ts";
 export { checkPorts, type WantedPort, whyNotListen } from "./process/port-check.ts";
 export {
   hasTerminal,

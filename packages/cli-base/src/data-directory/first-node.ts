@@ -16,6 +16,7 @@ export const FIRST_NODE_SCHEMA = {
   },
 } as const satisfies AnySchema;
 
+/** The fields of `NewCluster` of `node`, which this package may not import. */
 interface FirstNode {
   readonly cluster: string;
   readonly label: number;

@@ -33,7 +33,7 @@ export async function interruptible<Result>(
   }
 }
 
-/** Like {@link bytesOf}, and shows on a terminal how far it has come. */
+/** Like {@link chunksOf}, and shows on a terminal how far it has come. */
 export async function* bytesWithProgress(
   file: string,
   context: CommandContext,
@@ -42,7 +42,7 @@ export async function* bytesWithProgress(
   const found = file === "-" ? undefined : await stat(file).catch(() => undefined);
   const bar = createProgressBar({ sink: context.stderr });
   yield* withProgress(
-    bytesOf(file, context, signal),
+    chunksOf(file, context, signal),
     bar,
     "read",
     found?.isFile() ? found.size : undefined,
@@ -50,7 +50,7 @@ export async function* bytesWithProgress(
 }
 
 /** Reads a file, or standard input for `-`. */
-export async function* bytesOf(
+export async function* chunksOf(
   file: string,
   { stdin }: CommandContext,
   signal: AbortSignal,

@@ -12,7 +12,7 @@ import {
   makeTemporaryFolder,
   print,
 } from "@caucus/cli-base/internal";
-import { bytesOf } from "@caucus/cli-base/internal/process";
+import { chunksOf } from "@caucus/cli-base/internal/process";
 import { EtcdDatabase, spool } from "@caucus/etcd/internal";
 import { replayStore } from "@caucus/node/internal";
 import { type MoveFlags, moving, usage } from "../moving.ts";
@@ -74,7 +74,7 @@ async function seekable(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<FileHandle> {
-  const pieces = bytesOf(path, context, signal);
+  const pieces = chunksOf(path, context, signal);
   const { value: first = new Uint8Array(0) } = await pieces.next();
   const isPacked = GZIP.equals(first.subarray(0, GZIP.length));
   if (!isPacked && path !== "-" && (await stat(path)).isFile()) {

@@ -17,7 +17,7 @@ import {
   withTemporaryFolder,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
-import { bytesOf, bytesWithProgress, interruptible } from "@caucus/cli-base/internal/process";
+import { bytesWithProgress, chunksOf, interruptible } from "@caucus/cli-base/internal/process";
 import type { BackupOptions, Client } from "@caucus/client";
 import { type BackupSummary, readBackup, readManifest, restoreBackup } from "@caucus/node";
 import { copyBackup, saveBackup } from "@caucus/node/internal";
@@ -208,7 +208,7 @@ export const SHOW_COMMAND: CliCommand = defineCommand({
   positionals: [BACKUP_FILE],
   schema: { json: CLIENT_SCHEMA.json },
   async run(flags, context, [file = ""]) {
-    const manifest = await interruptible((signal) => readManifest(bytesOf(file, context, signal)));
+    const manifest = await interruptible((signal) => readManifest(chunksOf(file, context, signal)));
     print(context, flags, manifest, manifestText(manifest));
     return "ok";
   },

@@ -10,7 +10,7 @@ import {
   ExitError,
   newClusterText,
 } from "@caucus/cli-base/internal";
-import { bytesOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
+import { chunksOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
 import { type Member, recoverCluster, type Survivor } from "@caucus/node";
 import { dateText } from "../auth/auth-text.ts";
 import { REVOKE_TOKENS } from "./restore-command.ts";
@@ -52,7 +52,7 @@ export const RECOVER_COMMAND: CliCommand = defineCommand({
           if (!flags.unsafe)
             throw new ExitError("usage", "nothing was changed; add --unsafe to go on");
           stdout.write(`To go on, type "${CONSENT}": `);
-          if ((await firstLine(bytesOf("-", context, signal))) === CONSENT) return;
+          if ((await firstLine(chunksOf("-", context, signal))) === CONSENT) return;
           throw new ExitError(
             "usage",
             `nothing was changed, because the answer was not "${CONSENT}"`,

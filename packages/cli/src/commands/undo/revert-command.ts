@@ -14,7 +14,7 @@ import {
   printLines,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
-import { bytesOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
+import { chunksOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
 import type { Transport } from "@caucus/client";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { revisionOption } from "../client/given-revision.ts";
@@ -245,7 +245,7 @@ async function warnOfOwners(
 
 async function ask({ context, signal }: Run): Promise<void> {
   context.stderr.write("Go on? [y/N] ");
-  if (/^y(es)?$/i.test((await firstLine(bytesOf("-", context, signal))) ?? "")) return;
+  if (/^y(es)?$/i.test((await firstLine(chunksOf("-", context, signal))) ?? "")) return;
   throw new ExitError(
     "usage",
     "nothing was written, because the answer was not y; --yes does not ask",
