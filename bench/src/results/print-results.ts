@@ -8,19 +8,18 @@ const PAGE = new URL("../../../../docs/performance.md", import.meta.url);
 const GENERATED = /(?<=<!-- generated from bench\/results\.json -->\n).*?(?=<!-- end -->)/s;
 
 function pageOf(results: Results): string {
-  const rows = GROUPS.flatMap((group) => [
-    `| **${group.title}** | | | | |`,
+  const tables = GROUPS.flatMap((group) => [
+    `| ${[group.title, ...results.systems].join(" | ")} | ratio | in each run |`,
+    "|---|---|---|---|---|",
     ...rowsOf(results, group).map(({ figures, name, ratios }) => {
       const each = ratios.length === 1 ? "one run" : ratios.map(rounded).join(", ");
       return `| ${[name, ...figures, rounded(medianOf(ratios)), each].join(" | ")} |`;
     }),
+    "",
   ]);
   const table = `
-| | ${results.systems.join(" | ")} | ratio | in each run |
-|---|---|---|---|---|
-${rows.join("\n")}
-
-Measured with Node.js ${results.node}, ${results.hasCachedCode ? "with" : "without"} V8's cached code, on ${results.machine}.
+${tables.join("\n")}
+The benchmarks ran on Node.js ${results.node}, ${results.hasCachedCode ? "with" : "without"} V8's cached code, on ${results.machine}.
 
 `;
   const page = readFileSync(PAGE, "utf8");

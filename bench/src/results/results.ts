@@ -28,13 +28,13 @@ interface Group {
 /** Every row is a cost, so that all ratios point the same way. */
 export const GROUPS: readonly Group[] = [
   {
-    title: "A million values, a third of each random",
+    title: "A million values, each one third random bytes",
     command: "large --rows fill,restart,delete",
     rows: [
       ["peak memory", "MB", "peak memory, MB"],
-      ["disk", "MB", "disk used"],
+      ["disk usage", "MB", "disk used"],
       ["restart after kill -9", "s", "restart after"],
-      ["deleting half of them", "s", "delete half"],
+      ["deleting half of the keys", "s", "delete half"],
     ],
   },
   {
@@ -42,18 +42,18 @@ export const GROUPS: readonly Group[] = [
     command: "large --rows fill,restart --random",
     rows: [
       ["peak memory", "MB", "peak memory, MB"],
-      ["disk", "MB", "disk used"],
+      ["disk usage", "MB", "disk used"],
     ],
   },
   {
-    title: "Heavy reads of 100,000 values",
+    title: "Reading a store of 100,000 values",
     command: "heavy --rows pages,lists,names,backup",
     rows: [
-      ["three clients list all, in pages", "s", "three clients list all"],
-      ["all names, ten times", "s", "all names"],
+      ["three clients list all keys, in pages", "s", "three clients list all"],
+      ["listing all key names, ten times", "s", "all names"],
       ["600 lists of 500 keys", "s", "600 lists"],
-      ["a put during those lists, median", "ms", "the bystander beside `lists`, median"],
-      ["a put during those lists, p99", "ms", "the bystander beside `lists`, p99"],
+      ["a put during the 600 lists, median", "ms", "the bystander beside `lists`, median"],
+      ["a put during the 600 lists, p99", "ms", "the bystander beside `lists`, p99"],
       ["a backup", "s", "a backup"],
     ],
   },

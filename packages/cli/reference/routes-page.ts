@@ -11,13 +11,13 @@ const HEAD = `# Routes
 A node documents the requests and responses of Caucus's own API at \`/docs\`. [The HTTP API](http-api.md) describes
 errors and conventions, and [the etcd API](etcd-api.md) has its own page.
 
-In a secured cluster, a route requires [the permission](../operating/access.md) in its row. A route that accepts
+In a secured cluster, most HTTP routes require [a permission](../operating/access.md). A route that accepts
 *any credential* still authorizes each request for the keys or services that it touches. A *public* route requires no
 credential.
 `;
 const OF_CONSUL = `## Consul's API
 
-In a path, \`*\` stands for a name or a key. Parameters that all Consul routes accept, such as \`dc\` and \`wait\`, are not
+In a route, \`*\` stands for a name or a key. Parameters that all Consul routes accept, such as \`dc\` and \`wait\`, are not
 listed. A [Consul token](consul-acls.md) is authorized by its own ACL rules, and a request without a credential uses the
 anonymous token. The reference lists [the differences from Consul](consul-api.md#differences).
 `;

@@ -68,7 +68,7 @@ const CAN = defineCommand({
 
 const SETTINGS_COMMAND: CliCommand = defineCommand({
   name: "auth settings",
-  summary: "shows or changes whether etcd's rules apply to users",
+  summary: "shows or changes whether users follow etcd's RBAC rules",
   about: [
     "With etcd-users, a client certificate is the user:NAME with its common name, whatever else it holds, and those users share their leases, as in etcd. What was set for cert:NAME then does not count. An import from etcd turns it on.",
   ],
