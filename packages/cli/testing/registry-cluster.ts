@@ -85,11 +85,13 @@ export class RegistryCluster implements AsyncDisposable {
 
   /** Sets a role of this name, with permissions as `caucus auth role set` takes them. Returns a token for it. */
   async token(name: string, ...permissions: readonly string[]): Promise<string> {
+    // On a busy machine, a command can use up the default timeout while it derives its certificate.
+    const timeout = "--timeout-ms=30000";
     await eventually(`the role ${name}`, () =>
-      this.caucus("auth", "role", "set", name, ...permissions),
+      this.caucus("auth", "role", "set", timeout, name, ...permissions),
     );
     const created = await eventually("a token", () =>
-      this.caucus("auth", "token", "create", name, "--role", name),
+      this.caucus("auth", "token", "create", timeout, name, "--role", name),
     );
     return /caucus_\S+/.exec(created)?.[0] ?? assert.fail(created);
   }
