@@ -9,6 +9,8 @@ import { clusterView } from "@caucus/cli/testing";
 import { startEtcdPort } from "../programs/etcd/etcd-port.ts";
 
 const GUESSES = 4_000;
+/** A starved machine misses ticks of the test and of the members alike, so those are not made up for. */
+const GUESSES_PER_TICK_MAX = 2;
 
 /** Calls a method whose request has these short texts as its first fields. Resolves with the code. */
 async function call(session: ClientHttp2Session, method: string, texts: string[], token = "") {
@@ -31,7 +33,9 @@ for (const count of [1, 200]) {
   test(`H103: 200 wrong passwords a second from ${count} addresses leave others served, and the leader in place`, async (t) => {
     const { addresses, cluster, tls } = await startEtcdPort(3, true);
     const sessions: ClientHttp2Session[] = [];
+    const ending = new AbortController();
     t.after(() => {
+      ending.abort();
       for (const session of sessions) session.destroy();
       return cluster.stop();
     });
@@ -50,7 +54,7 @@ for (const count of [1, 200]) {
     const guesses: Promise<number>[] = [];
     const keepCalling = async (method: string, texts: string[], token?: string) => {
       const timesMs: number[] = [];
-      for await (const _ of setInterval(token ? 10 : 1_000)) {
+      for await (const _ of setInterval(token ? 10 : 1_000, 0, ending)) {
         if (guesses.length >= GUESSES) break;
         const beganMs = performance.now();
         assert.equal(await call(client, method, texts, token), 0);
@@ -62,9 +66,11 @@ for (const count of [1, 200]) {
       );
     };
     const guess = async () => {
-      const beganMs = performance.now();
-      for await (const _ of setInterval(5)) {
-        while (guesses.length < Math.min(GUESSES, (performance.now() - beganMs) / 5))
+      let [due, tickedMs] = [0, performance.now()];
+      for await (const _ of setInterval(5, 0, ending)) {
+        due += Math.min(GUESSES_PER_TICK_MAX, (performance.now() - tickedMs) / 5);
+        tickedMs = performance.now();
+        while (guesses.length < Math.min(GUESSES, due))
           guesses.push(
             call(guessers[guesses.length % count] ?? client, "Auth/Authenticate", [
               "app",
