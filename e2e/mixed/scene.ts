@@ -86,8 +86,8 @@ export async function startScene(t: TestContext, setUp: SetUp): Promise<Scene> {
 
 /**
  * Counts a turn of this event loop as at most `TURN_MS_MAX`. On a small machine, a burst leaves each
- * process a sixth of a core, so that every hop of a call takes several times as long. A node that holds
- * a call up does not lengthen the turns here, so that time counts in full.
+ * process a sixth of a core, so that every hop of a call takes several times as long. Without a burst,
+ * the turns are short, and nearly all time counts.
  */
 function startSteadyClock(t: TestContext): () => number {
   let countedMs = 0;
