@@ -17,9 +17,10 @@ const HEAD = `# Configuration of a node
 <!-- Written by \`npm run fix\` from the schemas in packages/daemon/src/options; changes here are lost. -->
 
 Set an option of \`caucus node\` with a flag (\`--data-dir DIR\` or \`--data-dir=DIR\`), an environment variable
-(\`CAUCUS_DATA_DIR\`) or, with few exceptions, in a configuration file in TOML (\`data_dir = "DIR"\`). A flag overrides an
-environment variable, which overrides the configuration file. Name the configuration file with \`--conf\`, \`--config\` or
-\`CAUCUS_CONF\`. In flags, dashes and underscores are the same. A node ignores empty environment variables.
+(\`CAUCUS_\` and the name in capitals, like \`CAUCUS_DATA_DIR\`) or, with few exceptions, in a configuration file in TOML
+(\`data_dir = "DIR"\`). A flag overrides an environment variable, which overrides the configuration file. Name the
+configuration file with \`--conf\`, \`--config\` or \`CAUCUS_CONF\`. In flags, dashes and underscores are the same. A node
+ignores empty environment variables.
 
 A node rejects unknown flags and configuration keys, and an option that is set twice in one place. \`caucus config show\`,
 with a node's flags, prints each option's value and where it comes from. Paths in options are relative to the working
