@@ -5,12 +5,12 @@ import { type ClientHttp2Session, connect } from "node:http2";
 import { test } from "node:test";
 import { setInterval } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
+import { SteadyClock } from "@caucus/base/testing/internal";
 import { clusterView } from "@caucus/cli/testing";
 import { startEtcdPort } from "../programs/etcd/etcd-port.ts";
 
 const GUESSES = 4_000;
-/** A starved machine misses ticks of the test and of the members alike, so those are not made up for. */
-const GUESSES_PER_TICK_MAX = 2;
+const GUESS_EVERY_MS = 5;
 
 /** Calls a method whose request has these short texts as its first fields. Resolves with the code. */
 async function call(session: ClientHttp2Session, method: string, texts: string[], token = "") {
@@ -66,10 +66,11 @@ for (const count of [1, 200]) {
       );
     };
     const guess = async () => {
-      let [due, tickedMs] = [0, performance.now()];
-      for await (const _ of setInterval(5, 0, ending)) {
-        due += Math.min(GUESSES_PER_TICK_MAX, (performance.now() - tickedMs) / 5);
-        tickedMs = performance.now();
+      // A starved machine stops the test and the members alike, so that time is not made up for.
+      using clock = new SteadyClock(2 * GUESS_EVERY_MS);
+      const beganMs = clock.nowMs();
+      for await (const _ of setInterval(GUESS_EVERY_MS, 0, ending)) {
+        const due = (clock.nowMs() - beganMs) / GUESS_EVERY_MS;
         while (guesses.length < Math.min(GUESSES, due))
           guesses.push(
             call(guessers[guesses.length % count] ?? client, "Auth/Authenticate", [

@@ -84,13 +84,13 @@ export class Bystander {
 
   /** `promised` names a call that must go on, except in an outage. Others may fail or wait. */
   async #repeat(call: (succeededMs: number) => Promise<unknown>, promised?: string): Promise<void> {
-    let gapBeganMs = this.#scene.steadyMs();
+    let gapBeganMs = this.#scene.clock.nowMs();
     for (let succeededMs = performance.now(); !this.#signal.aborted; await sleep(PAUSE_MS)) {
       const sinceMs = succeededMs;
       const outcome = call(succeededMs).then(() => undefined, String);
       if (promised) this.#promisedCalls.set(promised, outcome);
       const failure = await outcome;
-      const gapMs = this.#scene.steadyMs() - gapBeganMs;
+      const gapMs = this.#scene.clock.nowMs() - gapBeganMs;
       if (failure === undefined) {
         succeededMs = performance.now();
         gapBeganMs += gapMs;

@@ -2,11 +2,16 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { SteadyClock } from "@caucus/base/testing/internal";
 import { ask, type Endpoint, RegistryCluster, SmallDisk } from "@caucus/cli/testing";
 import { KNOWN_STATE_LEVEL } from "@caucus/node";
 import { createSecret } from "@caucus/security";
 
 const DISK_MIB = 72;
+/**
+ * On a small machine, a burst leaves each process a sixth of a core, so that every hop of a call takes
+ * several times as long. Without a burst, the turns are shorter than this, and nearly all time counts.
+ */
 const TURN_MS_MAX = 100;
 
 export interface SetUp {
@@ -39,8 +44,8 @@ export interface Scene extends SetUp {
   /** Whether a deletion of those has begun. */
   isDeleting?: boolean;
   readonly outages: Outage[];
-  /** The clock for the gaps between calls; see {@link startSteadyClock}. */
-  readonly steadyMs: () => number;
+  /** The clock for the gaps between calls. */
+  readonly clock: SteadyClock;
   /** The longest time between two successes of a call that must go on, outside of outages. */
   longestGapMs: number;
   readonly violations: Set<string>;
@@ -69,6 +74,8 @@ export async function startScene(t: TestContext, setUp: SetUp): Promise<Scene> {
     assert.equal(Object((await ask(first, "/api/cluster")).body).state_level, KNOWN_STATE_LEVEL),
   );
   if (setUp.hasAgent) await cluster.addAgent("agent", setUp.agentFlags);
+  const clock = new SteadyClock(TURN_MS_MAX);
+  t.after(() => clock[Symbol.dispose]());
   return {
     ...setUp,
     cluster,
@@ -77,28 +84,11 @@ export async function startScene(t: TestContext, setUp: SetUp): Promise<Scene> {
     acknowledged: [],
     oldKeys: [],
     outages: [],
-    steadyMs: startSteadyClock(t),
+    clock,
     longestGapMs: 0,
     violations: new Set(),
     backupFile: `${cluster.members.secretFile}.backup`,
   };
-}
-
-/**
- * Counts a turn of this event loop as at most `TURN_MS_MAX`. On a small machine, a burst leaves each
- * process a sixth of a core, so that every hop of a call takes several times as long. Without a burst,
- * the turns are short, and nearly all time counts.
- */
-function startSteadyClock(t: TestContext): () => number {
-  let countedMs = 0;
-  let turnBeganMs = performance.now();
-  const read = (): number => countedMs + Math.min(TURN_MS_MAX, performance.now() - turnBeganMs);
-  const timer = setInterval(() => {
-    countedMs = read();
-    turnBeganMs = performance.now();
-  }, TURN_MS_MAX / 10);
-  t.after(() => clearInterval(timer));
-  return read;
 }
 
 /** Whether there has been an outage since that time. With `node`, only one that breaks its streams counts. */

@@ -9,5 +9,6 @@ export {
 } from "./etcd-process.ts";
 export { installed, needs } from "./programs.ts";
 export { SCALE, scaled } from "./scale.ts";
+export { SteadyClock } from "./steady-clock.ts";
 export { steadyTime } from "./steady-time.ts";
 export { TcpBalancer } from "./tcp-balancer.ts";

@@ -9,8 +9,8 @@
  */
 import type { TestContext } from "node:test";
 import * as timers from "node:timers";
+import { SteadyClock } from "./steady-clock.ts";
 
-const BEAT_MS = 2;
 const TURN_MS_MAX = 3;
 /** How often a timer looks at the clock during its delay. It can be late by one such share. */
 const LOOKS = 32;
@@ -20,9 +20,7 @@ const realNowMs = performance.now.bind(performance);
 const realDateMs = Date.now;
 
 let users = 0;
-let beat: NodeJS.Timeout | undefined;
-let beatAtMs = 0;
-let skippedMs = 0;
+let clock: SteadyClock | undefined;
 
 /**
  * Time is steady until the result is disposed of, or until the end of `t`. Uses may overlap. After the
@@ -40,13 +38,9 @@ export function steadyTime(t?: TestContext): Disposable {
 }
 
 function install(): void {
-  [beatAtMs, skippedMs] = [realNowMs(), 0];
-  beat = REAL.setInterval(() => {
-    const atMs = realNowMs();
-    [beatAtMs, skippedMs] = [atMs, behindMs(atMs)];
-  }, BEAT_MS).unref();
+  clock = new SteadyClock(TURN_MS_MAX);
   performance.now = nowMs;
-  REAL.Date.now = () => realDateMs() - Math.floor(behindMs(realNowMs()));
+  REAL.Date.now = () => realDateMs() - Math.floor(clock?.behindMs() ?? 0);
   Object.assign(globalThis, {
     Date: new Proxy(REAL.Date, {
       construct: (date, args, target) =>
@@ -58,19 +52,15 @@ function install(): void {
 }
 
 function uninstall(): void {
-  clearInterval(beat);
+  clock?.[Symbol.dispose]();
+  clock = undefined;
   Reflect.deleteProperty(performance, "now");
   REAL.Date.now = realDateMs;
   Object.assign(globalThis, REAL);
 }
 
-function behindMs(realMs: number): number {
-  return users === 0 ? 0 : skippedMs + Math.max(0, realMs - beatAtMs - TURN_MS_MAX);
-}
-
 function nowMs(): number {
-  const realMs = realNowMs();
-  return users === 0 ? realMs : Math.min(realMs, beatAtMs + TURN_MS_MAX) - skippedMs;
+  return clock?.nowMs() ?? realNowMs();
 }
 
 type StartTimer = (
