@@ -3,6 +3,7 @@ import { UNFINISHED } from "@caucus/node";
 import { rightsOf } from "@caucus/node/internal";
 import type { CallEnd } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
+import { SLOW_REQUEST_MS } from "../internal-defaults.ts";
 import { clientAddress } from "../limits/client-network.ts";
 import type { AnswerSeries } from "../metrics/answer-series.ts";
 import type { ServerConfig } from "../options.ts";
@@ -19,8 +20,6 @@ export interface RequestEnd {
   readonly isDownload: boolean;
   readonly trace?: LogFields | undefined;
 }
-
-const SLOW_MS_DEFAULT = 500;
 
 /** An overloaded node has thousands of slow requests, and must not spend its time on logging them. */
 const SLOW_LINES = { perSecond: 2, burst: 20 };
@@ -45,7 +44,7 @@ export class RequestLog {
   }
 
   ended(context: RequestContext, end: RequestEnd, totalMs: number, isMeantToLast: boolean): void {
-    const { logger, slowRequestMs = SLOW_MS_DEFAULT } = this.#config;
+    const { logger, slowRequestMs = SLOW_REQUEST_MS } = this.#config;
     if (totalMs >= slowRequestMs && !isMeantToLast) {
       this.#slow += 1;
       if (!this.#lines.spendIfCovered(1)) {

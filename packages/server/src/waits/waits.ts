@@ -3,11 +3,11 @@ import { TickBudget } from "@caucus/base/internal";
 import type { ReadOptions } from "@caucus/node";
 import { ASKS_OTHERS_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
 import type { RouteReply } from "../http/exchange.ts";
+import { CUT_OFF_MS } from "../internal-defaults.ts";
 import type { ServerConfig } from "../options.ts";
 import { LeaderContact } from "./leader-contact.ts";
 import { Sights } from "./sights.ts";
 
-const CUT_OFF_MS = 2_000;
 /** About 10 ms of work. */
 const CROWD_GROUP_SIZE = 64;
 const NEW_SIGHT = "the rights have changed";
