@@ -16,15 +16,22 @@ export interface NumberRange {
 
 export interface NumberDeclaration extends NumberRange {
   readonly default: number;
-  /** @internal The help of the flag, in a table whose numbers are all flags of `caucus node`. */
+  /** @internal Makes the number a flag of `caucus node`, with this help. */
   readonly doc?: string;
+}
+
+interface Documented {
+  /** @internal */
+  readonly doc: string;
 }
 
 /**
  * Declares each number of a configuration. A plain number is the default of an option that allows
- * any positive integer.
+ * any positive integer. `Flag` names the numbers that are flags of `caucus node`.
  */
-export type NumberOptions<Config> = { readonly [Name in keyof Config]: number | NumberDeclaration };
+export type NumberOptions<Config, Flag extends keyof Config = never> = {
+  readonly [Name in keyof Config]: number | NumberDeclaration;
+} & Readonly<Record<Flag, Documented>>;
 
 /** Some fields of a configuration, as given by a caller. Undefined means the default. */
 export type Partially<Config> = { readonly [Name in keyof Config]?: Config[Name] | undefined };
@@ -53,7 +60,8 @@ export function rangeText({ max, mayBeFraction = false, min = 1, unit }: NumberR
 
 export function defaultsOf<Config>(declared: NumberOptions<Config>): Config {
   const defaults: Partial<Record<keyof Config, number>> = {};
-  for (const name of namesOf(declared)) defaults[name] = numberOption(declared[name]).default;
+  for (const name of namesOf<Config>(declared))
+    defaults[name] = numberOption(declared[name]).default;
   return defaults as Config;
 }
 
@@ -80,7 +88,7 @@ export class OptionProblems {
   /** Fills in defaults and checks the given numbers. */
   numbers<Config>(declared: NumberOptions<Config>, given: Partially<Config> = {}): Config {
     const config: Partial<Record<keyof Config, unknown>> = {};
-    for (const name of namesOf(declared)) {
+    for (const name of namesOf<Config>(declared)) {
       const option = numberOption(declared[name]);
       const value = given[name] ?? option.default;
       if (!isInRange(option, value)) this.add(String(name), value, rangeText(option));

@@ -42,6 +42,12 @@ export {
 } from "./files/secret-source.ts";
 export { makeTemporaryFolder, withTemporaryFolder } from "./files/temporary-folder.ts";
 export { readFailureText, readTextFile } from "./files/text-file.ts";
+export {
+  allDeclared,
+  type DeclaredOption,
+  declared,
+  pickPrefixed,
+} from "./options/declared-numbers.ts";
 export { hasLostBytes } from "./options/given-text.ts";
 export { parseTime, timeText } from "./options/given-time.ts";
 export {
@@ -55,10 +61,7 @@ export { type ParseResult, type ParserOptions, parseOptions } from "./options/op
 export { checkRules, rulesText, setOptions, withRules } from "./options/option-rules.ts";
 export {
   type AnySchema,
-  allDeclared,
   allowedText,
-  type DeclaredOption,
-  declared,
   defaultText,
   type FlagOption,
   type FlagsOf,

@@ -1,15 +1,24 @@
 import type { NumberOptions } from "@caucus/base";
 
+/** {@link DNS_OPTIONS} describes each. */
 export interface DnsLimits {
-  /** For how long resolvers may keep an answer. */
   readonly ttlSeconds: number;
-  /** By how much the answers over UDP to one network may exceed its queries. Loopback has no limit. */
   readonly udpBytesPerSecond: number;
 }
 
-export const DNS_OPTIONS: NumberOptions<DnsLimits> = {
-  ttlSeconds: { default: 0, min: 0, max: 86_400 },
-  udpBytesPerSecond: { default: 65_536, min: 0, max: 1_000_000_000 },
+export const DNS_OPTIONS: NumberOptions<DnsLimits, keyof DnsLimits> = {
+  ttlSeconds: {
+    default: 0,
+    min: 0,
+    max: 86_400,
+    doc: "How long resolvers may cache a DNS response.",
+  },
+  udpBytesPerSecond: {
+    default: 65_536,
+    min: 0,
+    max: 1_000_000_000,
+    doc: "Limits DNS amplification: by how many bytes a second the UDP responses to one network may exceed its queries. Beyond that, its clients must retry over TCP. Loopback has no limit.",
+  },
 };
 
 export const DNS_DOMAIN = "consul";

@@ -1,5 +1,6 @@
 /** The default and range of each option, for programs that read options but run no server. */
 import type { NumberDeclaration, NumberOptions } from "@caucus/base";
+import { CUT_OFF_MS } from "@caucus/server/internal/defaults";
 
 export interface EtcdLimits {
   /** Largest request, as in etcd. Default 1.5 MiB. */
@@ -18,11 +19,22 @@ export interface EtcdLimits {
 
 const MIB = 1_024 * 1_024;
 
-export const ETCD_OPTIONS: NumberOptions<EtcdLimits> = {
-  requestBytesMax: { default: 1.5 * MIB, min: 1_024, max: 4 * MIB, unit: "bytes" },
-  txnOperationsMax: { default: 128, max: 1_024, unit: "operations" },
+export const ETCD_OPTIONS: NumberOptions<EtcdLimits, "requestBytesMax" | "txnOperationsMax"> = {
+  requestBytesMax: {
+    default: 1.5 * MIB,
+    min: 1_024,
+    max: 4 * MIB,
+    unit: "bytes",
+    doc: "The maximum size of an etcd request.",
+  },
+  txnOperationsMax: {
+    default: 128,
+    max: 1_024,
+    unit: "operations",
+    doc: "The maximum number of conditions in an etcd transaction, and of operations in each of its branches.",
+  },
   connectionsMax: { default: 4_096, max: 1_000_000, unit: "connections" },
-  cutOffMs: { default: 2_000, max: 86_400_000, unit: "ms" },
+  cutOffMs: { default: CUT_OFF_MS, max: 86_400_000, unit: "ms" },
   patienceMs: { default: 30_000, max: 600_000, unit: "ms" },
   closeGraceMs: { default: 3_000, max: 600_000, unit: "ms" },
 };

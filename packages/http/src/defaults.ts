@@ -3,6 +3,7 @@
  * the rest of this package takes longer than most commands.
  */
 import type { NumberDeclaration, NumberOptions } from "@caucus/base";
+import { SLOW_REQUEST_MS } from "@caucus/server/internal/defaults";
 
 export { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
 
@@ -23,7 +24,7 @@ export interface HttpLimits {
 }
 
 /** The default, the range and the help of each limit and timeout. Each is a flag of `caucus node`. */
-export const HTTP_OPTIONS: NumberOptions<HttpLimits> = {
+export const HTTP_OPTIONS: NumberOptions<HttpLimits, keyof HttpLimits> = {
   bodyLimitBytes: {
     default: 10 * MIB,
     min: 1_024,
@@ -59,11 +60,11 @@ export const HTTP_OPTIONS: NumberOptions<HttpLimits> = {
     "How long a stopping node waits for requests in progress before it closes their connections.",
   ),
   slowRequestMs: timeout(
-    500,
+    SLOW_REQUEST_MS,
     "Logs a warning for a request that takes this long, with a breakdown of its time.",
   ),
 };
 
-function timeout(fallbackMs: number, doc: string): NumberDeclaration {
+function timeout(fallbackMs: number, doc: string): NumberDeclaration & { readonly doc: string } {
   return { default: fallbackMs, max: 600_000, unit: "ms", doc };
 }

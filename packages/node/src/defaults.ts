@@ -24,7 +24,7 @@ export interface NodeLimits {
   readonly diskReserveBytes: number;
 }
 
-export const NODE_OPTIONS: NumberOptions<NodeLimits> = {
+export const NODE_OPTIONS: NumberOptions<NodeLimits, keyof NodeLimits> = {
   gossipLookMs: {
     default: 3_000,
     min: 0,

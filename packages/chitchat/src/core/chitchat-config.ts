@@ -59,14 +59,33 @@ const DIGEST_BYTES_LIMIT = 64_000;
 type Numbers = Omit<ChitchatConfig, "allowNonAsciiKeys">;
 
 /** Default and range of each option. */
-export const CHITCHAT_OPTIONS: NumberOptions<Numbers> = {
+export const CHITCHAT_OPTIONS: NumberOptions<
+  Numbers,
+  "phiThreshold" | "deadNodeGraceMs" | "markedForDeletionGraceMs"
+> = {
   gossipIntervalMs: { default: 500, min: 10, max: 60_000, unit: "ms" },
-  phiThreshold: { default: 8, min: 0.1, max: 1_000, mayBeFraction: true },
+  phiThreshold: {
+    default: 8,
+    min: 0.1,
+    max: 1_000,
+    mayBeFraction: true,
+    doc: "The failure detector considers a node dead after a silence of about this many times its mean heartbeat interval.",
+  },
   samplingWindowSize: 1_000,
   maxIntervalMs: 10_000,
   initialIntervalMs: 5_000,
-  deadNodeGraceMs: { default: 24 * HOUR_MS, max: YEAR_MS, unit: "ms" },
-  markedForDeletionGraceMs: { default: 2 * HOUR_MS, max: YEAR_MS, unit: "ms" },
+  deadNodeGraceMs: {
+    default: 24 * HOUR_MS,
+    max: YEAR_MS,
+    unit: "ms",
+    doc: "How long to remember a dead node. Agents, and the earlier runs of a restarted node, are remembered for at most 15 minutes.",
+  },
+  markedForDeletionGraceMs: {
+    default: 2 * HOUR_MS,
+    max: YEAR_MS,
+    unit: "ms",
+    doc: "How long to keep the tombstone of a deleted gossip key. A node that was away for longer may miss the deletion. Use the same value on all nodes.",
+  },
   digestBytesMax: { default: DIGEST_BYTES_LIMIT, max: DIGEST_BYTES_LIMIT, unit: "bytes" },
   nodeStateBytesMax: 16 * MIB,
   clusterStateBytesMax: 256 * MIB,

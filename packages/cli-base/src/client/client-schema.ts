@@ -6,7 +6,8 @@ import {
   nodeTransport,
   type Transport,
 } from "@caucus/client";
-import { type AnySchema, declared, type FlagsOf } from "../options/option-schema.ts";
+import { declared } from "../options/declared-numbers.ts";
+import type { AnySchema, FlagsOf } from "../options/option-schema.ts";
 import { accessOptions } from "./access-options.ts";
 import { ACCESS_SCHEMA } from "./access-schema.ts";
 

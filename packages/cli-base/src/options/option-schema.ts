@@ -4,14 +4,7 @@
  * this description. Values are parsed from text by the same rules, whichever source they come from.
  */
 
-import {
-  assert,
-  type NumberDeclaration,
-  type NumberOptions,
-  type NumberRange,
-  numberOption,
-  rangeText,
-} from "@caucus/base";
+import { type NumberRange, rangeText } from "@caucus/base";
 import { TIME_EXAMPLES } from "./given-time.ts";
 
 interface OptionBase {
@@ -235,29 +228,6 @@ export interface OptionGroup {
 
 /** The options of one command, in the order of `--help`. Declare it `as const satisfies AnySchema`. */
 export type AnySchema = Readonly<Record<string, OptionSpec>>;
-
-export type DeclaredOption = NumberOption | (IntegerOption & { readonly default: number });
-
-/**
- * Makes a command-line option from a number that another package declares with its default and
- * range.
- */
-export function declared(option: number | NumberDeclaration, doc: string): DeclaredOption {
-  const number = numberOption(option);
-  return { ...number, type: number.mayBeFraction ? "number" : "integer", doc };
-}
-
-/** Makes an option of each number in the table of another package, which has their help too. */
-export function allDeclared<Config>(table: NumberOptions<Config>): {
-  readonly [Field in keyof Config]: DeclaredOption;
-} {
-  const options = Object.entries<number | NumberDeclaration>(table).map(([field, option]) => {
-    const { doc } = numberOption(option);
-    assert(doc !== undefined, `the option ${field} has no doc`);
-    return [field, declared(option, doc)];
-  });
-  return Object.fromEntries(options);
-}
 
 type SchemaOfGroups<Groups> = Groups extends readonly [
   { readonly schema: infer First },

@@ -1,5 +1,11 @@
 import { CaucusError } from "@caucus/base";
-import { type AnySchema, declared, type FlagsOf, withRules } from "@caucus/cli-base/internal";
+import {
+  type AnySchema,
+  allDeclared,
+  type FlagsOf,
+  pickPrefixed,
+  withRules,
+} from "@caucus/cli-base/internal";
 import type { DnsOptions } from "@caucus/dns";
 import { DNS_DOMAIN, DNS_OPTIONS, isDomain } from "@caucus/dns/defaults";
 
@@ -42,14 +48,7 @@ export const DNS_SCHEMA = {
         excludes: ["dnsRole", "dnsTokenFile"],
         doc: "DNS serves what Consul's anonymous token may read.",
       },
-      dnsTtlSeconds: declared(
-        DNS_OPTIONS.ttlSeconds,
-        "How long resolvers may cache a DNS response.",
-      ),
-      dnsUdpBytesPerSecond: declared(
-        DNS_OPTIONS.udpBytesPerSecond,
-        "Limits DNS amplification: by how many bytes a second the UDP responses to one network may exceed its queries. Beyond that, its clients must retry over TCP. Loopback has no limit.",
-      ),
+      ...allDeclared(DNS_OPTIONS, "dns"),
     },
   ),
 } as const satisfies AnySchema;
@@ -64,13 +63,7 @@ export function dnsSettings(flags: DnsFlags): DnsSettings | undefined {
     const message = `--dns-domain must be a name like consul or sd.example, of at most 100 characters, not ${JSON.stringify(flags.dnsDomain)}`;
     throw new CaucusError("invalid_argument", message);
   }
-  const {
-    dnsAnonymous: isAnonymous,
-    dnsRole: role,
-    dnsTokenFile: file,
-    dnsTtlSeconds: ttlSeconds,
-    dnsUdpBytesPerSecond: udpBytesPerSecond,
-  } = flags;
+  const { dnsAnonymous: isAnonymous, dnsRole: role, dnsTokenFile: file } = flags;
   const token = isAnonymous || file !== undefined ? { file } : undefined;
-  return { domain, role, token, ttlSeconds, udpBytesPerSecond };
+  return { ...pickPrefixed(DNS_OPTIONS, "dns", flags), domain, role, token };
 }

@@ -1,7 +1,14 @@
 /** The flags of the etcd port, and the options that they become. */
 
 import { CaucusError, defaultsOf } from "@caucus/base";
-import { type AnySchema, declared, type FlagsOf, withRules } from "@caucus/cli-base/internal";
+import {
+  type AnySchema,
+  allDeclared,
+  declared,
+  type FlagsOf,
+  pickPrefixed,
+  withRules,
+} from "@caucus/cli-base/internal";
 import type { EtcdOptions } from "@caucus/etcd";
 import {
   AUTH_TOKEN_TTL_MS,
@@ -61,14 +68,7 @@ export const ETCD_SCHEMA = {
         AUTH_TOKEN_TTL_MS,
         "The lifetime of the token that an etcd client gets for its password.",
       ),
-      etcdRequestBytesMax: declared(
-        ETCD_OPTIONS.requestBytesMax,
-        "The maximum size of an etcd request.",
-      ),
-      etcdTxnOperationsMax: declared(
-        ETCD_OPTIONS.txnOperationsMax,
-        "The maximum number of conditions in an etcd transaction, and of operations in each of its branches.",
-      ),
+      ...allDeclared(ETCD_OPTIONS, "etcd"),
     },
   ),
 } as const satisfies AnySchema;
@@ -94,14 +94,13 @@ export function etcdSettings(
     );
   }
   return {
+    ...pickPrefixed(ETCD_OPTIONS, "etcd", flags),
     certificateRole: flags.etcdCertificateRole,
     anonymousRole: flags.etcdAnonymousRole,
     requiresCertificate: flags.etcdClientCertAuth || flags.clientCertAuth,
     version: flags.etcdVersion,
     isMemberListOpen: flags.etcdOpenMemberList,
     authTokenTtlMs: flags.etcdAuthTokenTtlMs,
-    requestBytesMax: flags.etcdRequestBytesMax,
-    txnOperationsMax: flags.etcdTxnOperationsMax,
     cutOffMs: cutOffMsOf(flags),
   };
 }

@@ -1,4 +1,4 @@
-import { type AnySchema, declared } from "@caucus/cli-base/internal";
+import { type AnySchema, allDeclared, declared, withRules } from "@caucus/cli-base/internal";
 import { GOSSIP_CLUSTER, GOSSIP_OPTIONS } from "@caucus/node/defaults";
 
 export const GOSSIP_SCHEMA = {
@@ -46,30 +46,14 @@ export const GOSSIP_SCHEMA = {
     excludes: ["noGossip"],
     doc: "With a secret: auto encrypts and authenticates gossip as --security-mode says. off leaves gossip open to everybody, for nodes of the Rust library Chitchat. mixed is the step between the two.",
   },
-  intervalMs: {
-    ...declared(GOSSIP_OPTIONS.gossipIntervalMs, "The time between two rounds of gossip."),
-    aliases: ["interval"],
-    excludes: ["noGossip"],
-  },
-  phiThreshold: {
-    ...declared(
-      GOSSIP_OPTIONS.phiThreshold,
-      "The failure detector considers a node dead after a silence of about this many times its mean heartbeat interval.",
-    ),
-    excludes: ["noGossip"],
-  },
-  deadNodeGraceMs: {
-    ...declared(
-      GOSSIP_OPTIONS.deadNodeGraceMs,
-      "How long to remember a dead node. Agents, and the earlier runs of a restarted node, are remembered for at most 15 minutes.",
-    ),
-    excludes: ["noGossip"],
-  },
-  markedForDeletionGraceMs: {
-    ...declared(
-      GOSSIP_OPTIONS.markedForDeletionGraceMs,
-      "How long to keep the tombstone of a deleted gossip key. A node that was away for longer may miss the deletion. Use the same value on all nodes.",
-    ),
-    excludes: ["noGossip"],
-  },
+  ...withRules(
+    { excludes: ["noGossip"] },
+    {
+      intervalMs: {
+        ...declared(GOSSIP_OPTIONS.gossipIntervalMs, "The time between two rounds of gossip."),
+        aliases: ["interval"],
+      },
+      ...allDeclared(GOSSIP_OPTIONS),
+    },
+  ),
 } as const satisfies AnySchema;

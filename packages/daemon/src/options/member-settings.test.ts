@@ -1,7 +1,19 @@
 import assert from "node:assert/strict";
 import { isAbsolute } from "node:path";
 import { test } from "node:test";
-import { parseOptions } from "@caucus/cli-base/internal";
+import { numberOption } from "@caucus/base";
+import { optionName, parseOptions } from "@caucus/cli-base/internal";
+import { DNS_OPTIONS } from "@caucus/dns/defaults";
+import { ETCD_OPTIONS } from "@caucus/etcd/defaults";
+import { HTTP_OPTIONS } from "@caucus/http/defaults";
+import {
+  AUTOPILOT_OPTIONS,
+  GOSSIP_OPTIONS,
+  NODE_OPTIONS,
+  RAFT_DRIVER_OPTIONS,
+  RAFT_OPTIONS,
+} from "@caucus/node/defaults";
+import { AUDIT_OPTIONS, JWT_OPTIONS } from "@caucus/security/defaults";
 import { resolveMemberSettings } from "./member-settings.ts";
 import { checkNodeOptions, NODE_SCHEMA } from "./node-schema.ts";
 import { asksForRegistry } from "./registry-schema.ts";
@@ -34,6 +46,33 @@ test("passes addresses, timing and compaction on", () => {
   assert.equal(settings.node.raft?.heartbeatIntervalMs, 90);
   assert.equal(settings.node.raftDriver?.compactionEntries, 50);
   assert.equal(settings.node.version, "1.2.3");
+});
+
+test("each number with a doc in a package's table is a flag, whose value reaches that package", () => {
+  const on = [
+    ...["--dns-addr=a:1", "--etcd-addr=a:2", "--audit-file=a"],
+    ...["--jwt-keys-file=k", "--jwt-issuer=i", "--jwt-audience=a"],
+  ];
+  const tables: [object, string, (settings: MemberSettings) => unknown][] = [
+    [NODE_OPTIONS, "", ({ node }) => node],
+    [AUTOPILOT_OPTIONS, "", ({ node }) => node.autopilot],
+    [RAFT_OPTIONS, "", ({ node }) => node.raft],
+    [RAFT_DRIVER_OPTIONS, "", ({ node }) => node.raftDriver],
+    [GOSSIP_OPTIONS, "", ({ gossip }) => gossip],
+    [HTTP_OPTIONS, "", ({ http }) => http],
+    [ETCD_OPTIONS, "etcd-", ({ etcd }) => etcd],
+    [DNS_OPTIONS, "dns-", ({ dns }) => dns],
+    [JWT_OPTIONS, "", ({ jwt }) => jwt],
+    [AUDIT_OPTIONS, "", ({ audit }) => audit],
+  ];
+  for (const [table, prefix, partOf] of tables) {
+    const flags = Object.entries(table).filter(([, option]) => numberOption(option).doc);
+    assert.ok(flags.length > 0, Object.keys(table).join());
+    for (const [name, option] of flags) {
+      const flag = `--${prefix}${optionName(name)}=${option.default + 1}`;
+      assert.equal(Object(partOf(settingsOf([...on, flag])))[name], option.default + 1, flag);
+    }
+  }
 });
 
 test("refuses options that contradict each other", () => {

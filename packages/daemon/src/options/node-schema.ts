@@ -48,8 +48,8 @@ export const LOG_SCHEMA = {
   },
 } as const satisfies AnySchema;
 
-/** Election and heartbeat timing; the same for every member of a cluster. */
-const TIMING_SCHEMA = {
+/** The timing of elections and heartbeats should be the same for every member of a cluster. */
+const CONSENSUS_SCHEMA = {
   electionTimeoutMs: declared(
     RAFT_OPTIONS.electionTimeoutMs,
     "How long a follower waits for a leader before it starts an election. The actual time is random, between this and twice as long.",
@@ -58,6 +58,8 @@ const TIMING_SCHEMA = {
     RAFT_OPTIONS.heartbeatIntervalMs,
     "How often an idle leader sends heartbeats. At most a third of the election timeout.",
   ),
+  ...allDeclared(RAFT_OPTIONS),
+  ...allDeclared(RAFT_DRIVER_OPTIONS),
 } as const satisfies AnySchema;
 
 const IDENTITY_SCHEMA = {
@@ -164,37 +166,6 @@ const CLUSTER_SCHEMA = {
   ...allDeclared(AUTOPILOT_OPTIONS),
 } as const satisfies AnySchema;
 
-const RAFT_LIMIT_SCHEMA = {
-  compactionEntries: declared(
-    RAFT_DRIVER_OPTIONS.compactionEntries,
-    "Compacts the Raft log when it holds more applied entries than this.",
-  ),
-  compactionBytes: declared(
-    RAFT_DRIVER_OPTIONS.compactionBytes,
-    "Compacts the Raft log when its applied entries take more bytes than this.",
-  ),
-  compactionKeepEntries: declared(
-    RAFT_DRIVER_OPTIONS.compactionKeepEntries,
-    "How many applied entries a compaction keeps, for followers that are slightly behind.",
-  ),
-  streamLogBytesMax: declared(
-    RAFT_DRIVER_OPTIONS.streamLogBytesMax,
-    "While a snapshot is sent to a follower, the Raft log is not compacted until it grows beyond this size.",
-  ),
-  uncommittedBytesMax: declared(
-    RAFT_OPTIONS.uncommittedBytesMax,
-    "A leader refuses writes as overloaded when more bytes than this are uncommitted or not yet on its own disk. The default shrinks with --memory-mb.",
-  ),
-  proposalsMax: declared(
-    RAFT_DRIVER_OPTIONS.proposalsMax,
-    "The maximum number of writes that can wait on this node at once; more are refused as overloaded.",
-  ),
-  readersMax: declared(
-    RAFT_DRIVER_OPTIONS.readersMax,
-    "The maximum number of linearizable reads that can wait on this node at once; more are refused as overloaded.",
-  ),
-} as const satisfies AnySchema;
-
 const PROCESS_SCHEMA = {
   memoryMb: {
     type: "integer",
@@ -231,7 +202,7 @@ const GROUPS = [
   { title: "JSON Web Tokens", schema: JWT_SCHEMA },
   { title: "Audit log", schema: AUDIT_SCHEMA },
   { title: "Scheduled backups", schema: BACKUP_SCHEMA },
-  { title: "Consensus", schema: { ...TIMING_SCHEMA, ...RAFT_LIMIT_SCHEMA } },
+  { title: "Consensus", schema: CONSENSUS_SCHEMA },
   { title: "Log and process", schema: { ...LOG_SCHEMA, ...PROCESS_SCHEMA } },
   {
     title: "For the five original systems",

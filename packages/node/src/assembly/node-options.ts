@@ -34,8 +34,11 @@ import {
 /** A smaller reserve would not even hold one large write. */
 const RESERVE_BYTES_MIN = 8 * 1024 * 1024;
 
-/** Options of one node. Addresses are `host:port`, already resolved and checked. */
-export interface NodeOptions extends DeprecatedNodeOptions {
+/**
+ * Options of one node. Addresses are `host:port`, already resolved and checked. {@link NODE_OPTIONS}
+ * describes the limits.
+ */
+export interface NodeOptions extends Partially<NodeLimits>, DeprecatedNodeOptions {
   /** The number given as `--id`: a positive safe integer, unique in the cluster. */
   readonly label: number;
   /**
@@ -64,18 +67,12 @@ export interface NodeOptions extends DeprecatedNodeOptions {
    * `join`). The node with the lowest label creates it. At most 64. Default: create none.
    */
   readonly bootstrapExpect?: number | undefined;
-  /** How long gossip must show no cluster before this node creates one, in ms. Default 3,000. */
-  readonly gossipLookMs?: number | undefined;
   /** Names what can fail together with this node. Autopilot spreads the voters over zones. Default: none. */
   readonly zone?: string | undefined;
   /** The node has all data, but never votes or creates a cluster. Default false. */
   readonly standby?: boolean | undefined;
   /** @internal The shortest pause between two hand-overs of limping leaders, for simulations. */
   readonly handOverPauseMs?: number | undefined;
-  /** Maximum number of open watches. Default 100,000. */
-  readonly watchesMax?: number | undefined;
-  /** Room that is set aside for when the disk is full. Default 0: chosen by the size of the disk. */
-  readonly diskReserveBytes?: number | undefined;
   /** Default: {@link AUTOPILOT_OPTIONS}. */
   readonly autopilot?: Partially<AutopilotConfig> | undefined;
   /** Default: {@link RAFT_OPTIONS}. */

@@ -53,7 +53,7 @@ export type RaftOptions = Partially<RaftConfig>;
 const MIB = 1024 * 1024;
 
 /** Default and range of each option. */
-export const RAFT_OPTIONS: NumberOptions<RaftConfig> = {
+export const RAFT_OPTIONS: NumberOptions<RaftConfig, "uncommittedBytesMax"> = {
   electionTimeoutMs: { default: 600, min: 50, max: 60_000, unit: "ms" },
   heartbeatIntervalMs: { default: 100, min: 10, max: 30_000, unit: "ms" },
   diskTimeoutMs: { default: 600, unit: "ms" },
@@ -61,7 +61,12 @@ export const RAFT_OPTIONS: NumberOptions<RaftConfig> = {
   bytesPerMessageMax: MIB,
   inflightMessagesMax: 64,
   inflightBytesMax: 16 * MIB,
-  uncommittedBytesMax: { default: 64 * MIB, min: 1_024, unit: "bytes" },
+  uncommittedBytesMax: {
+    default: 64 * MIB,
+    min: 1_024,
+    unit: "bytes",
+    doc: "A leader refuses writes as overloaded when more bytes than this are uncommitted or not yet on its own disk. The default shrinks with --memory-mb.",
+  },
   applyBytesMax: MIB,
   readsMax: 4096,
 };

@@ -48,15 +48,44 @@ export type RaftDriverOptions = Partially<RaftDriverConfig>;
 const MIB = 1024 * 1024;
 
 /** Default and range of each option. */
-export const RAFT_DRIVER_OPTIONS: NumberOptions<RaftDriverConfig> = {
+export const RAFT_DRIVER_OPTIONS: NumberOptions<
+  RaftDriverConfig,
+  Exclude<keyof RaftDriverConfig, "tickMs" | "inboxMax">
+> = {
   tickMs: 10,
   inboxMax: 16_384,
-  proposalsMax: { default: 65_536, unit: "writes" },
-  readersMax: { default: 65_536, unit: "reads" },
-  compactionEntries: { default: 50_000, unit: "entries" },
-  compactionBytes: { default: 128 * MIB, min: 1_024, unit: "bytes" },
-  compactionKeepEntries: { default: 5000, unit: "entries" },
-  streamLogBytesMax: { default: 512 * MIB, min: 1_024, unit: "bytes" },
+  proposalsMax: {
+    default: 65_536,
+    unit: "writes",
+    doc: "The maximum number of writes that can wait on this node at once; more are refused as overloaded.",
+  },
+  readersMax: {
+    default: 65_536,
+    unit: "reads",
+    doc: "The maximum number of linearizable reads that can wait on this node at once; more are refused as overloaded.",
+  },
+  compactionEntries: {
+    default: 50_000,
+    unit: "entries",
+    doc: "Compacts the Raft log when it holds more applied entries than this.",
+  },
+  compactionBytes: {
+    default: 128 * MIB,
+    min: 1_024,
+    unit: "bytes",
+    doc: "Compacts the Raft log when its applied entries take more bytes than this.",
+  },
+  compactionKeepEntries: {
+    default: 5000,
+    unit: "entries",
+    doc: "How many applied entries a compaction keeps, for followers that are slightly behind.",
+  },
+  streamLogBytesMax: {
+    default: 512 * MIB,
+    min: 1_024,
+    unit: "bytes",
+    doc: "While a snapshot is sent to a follower, the Raft log is not compacted until it grows beyond this size.",
+  },
 };
 
 export const RAFT_DRIVER_DEFAULTS: RaftDriverConfig = defaultsOf(RAFT_DRIVER_OPTIONS);

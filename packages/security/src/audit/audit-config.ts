@@ -16,7 +16,7 @@ export interface AuditLimits {
 
 const MIB = 1_024 * 1_024;
 
-export const AUDIT_OPTIONS: NumberOptions<AuditLimits> = {
+export const AUDIT_OPTIONS: NumberOptions<AuditLimits, keyof AuditLimits> = {
   auditFileBytesMax: {
     default: 64 * MIB,
     unit: "bytes",

@@ -28,7 +28,7 @@ export interface JwtLimits {
   readonly jwtCachedMax: number;
 }
 
-export const JWT_OPTIONS: NumberOptions<JwtLimits> = {
+export const JWT_OPTIONS: NumberOptions<JwtLimits, keyof JwtLimits> = {
   jwtReloadMs: {
     default: 5_000,
     min: 10,

@@ -10,7 +10,7 @@ export interface AutopilotConfig {
 const DAY_MS = 86_400_000;
 
 /** Default, range and help of each number. Each is a flag of `caucus node`. */
-export const AUTOPILOT_OPTIONS: NumberOptions<AutopilotConfig> = {
+export const AUTOPILOT_OPTIONS: NumberOptions<AutopilotConfig, keyof AutopilotConfig> = {
   replaceAfterMs: {
     default: 10_000,
     max: DAY_MS,
