@@ -16,7 +16,7 @@ export interface NumberRange {
 
 export interface NumberDeclaration extends NumberRange {
   readonly default: number;
-  /** @internal Makes the number a flag of `caucus node`, with this help. */
+  /** @internal The help of the flag of `caucus node` that sets this number. */
   readonly doc?: string;
 }
 

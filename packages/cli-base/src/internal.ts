@@ -43,10 +43,10 @@ export {
 export { makeTemporaryFolder, withTemporaryFolder } from "./files/temporary-folder.ts";
 export { readFailureText, readTextFile } from "./files/text-file.ts";
 export {
-  allDeclared,
   type DeclaredOption,
   declared,
-  pickPrefixed,
+  flagsOfTable,
+  valuesOfTable,
 } from "./options/declared-numbers.ts";
 export { hasLostBytes } from "./options/given-text.ts";
 export { parseTime, timeText } from "./options/given-time.ts";

@@ -3,7 +3,7 @@
  * the rest of this package takes longer than most commands.
  */
 import type { NumberDeclaration, NumberOptions } from "@caucus/base";
-import { SLOW_REQUEST_MS } from "@caucus/server/internal/defaults";
+import { REQUEST_BYTES_MAX, SLOW_REQUEST_MS } from "@caucus/server/internal/defaults";
 
 export { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
 
@@ -26,7 +26,7 @@ export interface HttpLimits {
 /** The default, the range and the help of each limit and timeout. Each is a flag of `caucus node`. */
 export const HTTP_OPTIONS: NumberOptions<HttpLimits, keyof HttpLimits> = {
   bodyLimitBytes: {
-    default: 10 * MIB,
+    default: REQUEST_BYTES_MAX,
     min: 1_024,
     max: 1_024 * MIB,
     unit: "bytes",

@@ -58,7 +58,7 @@ const DIGEST_BYTES_LIMIT = 64_000;
 
 type Numbers = Omit<ChitchatConfig, "allowNonAsciiKeys">;
 
-/** Default and range of each option. */
+/** Default and range of each option, and the help of those that are flags of `caucus node`. */
 export const CHITCHAT_OPTIONS: NumberOptions<
   Numbers,
   "phiThreshold" | "deadNodeGraceMs" | "markedForDeletionGraceMs"

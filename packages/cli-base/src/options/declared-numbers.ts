@@ -1,10 +1,5 @@
 /** Options for the numbers that other packages declare in tables, such as `HTTP_OPTIONS`. */
-import {
-  type NumberDeclaration,
-  type NumberOptions,
-  numberOption,
-  type Partially,
-} from "@caucus/base";
+import { type NumberDeclaration, numberOption } from "@caucus/base";
 import type { IntegerOption, NumberOption } from "./option-schema.ts";
 
 export type DeclaredOption = NumberOption | (IntegerOption & { readonly default: number });
@@ -15,45 +10,49 @@ export function declared(option: number | NumberDeclaration, doc: string): Decla
   return { ...number, type: number.mayBeFraction ? "number" : "integer", doc };
 }
 
+type Table = Readonly<Record<string, number | NumberDeclaration>>;
+
+/** The names of the numbers that have a `doc`. */
+type Documented<Numbers> = {
+  [Name in keyof Numbers]-?: Numbers[Name] extends { readonly doc: string } ? Name : never;
+}[keyof Numbers] &
+  string;
+
 type FieldOf<Prefix extends string, Name extends string> = Prefix extends ""
   ? Name
   : `${Prefix}${Capitalize<Name>}`;
-
-type DeclaredOptions<Table, Prefix extends string> = {
-  readonly [Name in keyof Table & string as Table[Name] extends { readonly doc: string }
-    ? FieldOf<Prefix, Name>
-    : never]: DeclaredOption;
-};
 
 /**
  * Makes an option of each number that has a `doc`. With the prefix `dns`, `ttlSeconds` becomes
  * `--dns-ttl-seconds`.
  */
-export function allDeclared<
-  Table extends Readonly<Record<string, number | NumberDeclaration>>,
-  Prefix extends string = "",
->(table: Table, prefix?: Prefix): DeclaredOptions<Table, Prefix> {
-  const options = Object.entries(table).flatMap(([name, option]) => {
-    const { doc } = numberOption(option);
-    return doc === undefined
-      ? []
-      : [[prefix ? fieldOf(prefix, name) : name, declared(option, doc)]];
-  });
+export function flagsOfTable<Numbers extends Table, Prefix extends string = "">(
+  table: Numbers,
+  prefix?: Prefix,
+): Readonly<Record<FieldOf<NoInfer<Prefix>, Documented<Numbers>>, DeclaredOption>> {
+  const options = documentedIn(table, prefix).map(({ field, option }) => [field, option]);
   return Object.fromEntries(options);
 }
 
-/** Like `pickDeclared`, for flags that {@link allDeclared} has made with a prefix. */
-export function pickPrefixed<Config>(
-  table: NumberOptions<Config>,
-  prefix: string,
-  flags: Readonly<Record<string, unknown>>,
-): Partially<Config> {
-  const given = Object.keys(table)
-    .map((name) => [name, flags[fieldOf(prefix, name)]])
-    .filter(([, value]) => value !== undefined);
-  return Object.fromEntries(given);
+/** The values of the options that {@link flagsOfTable} has made, under their names in the table. */
+export function valuesOfTable<Numbers extends Table, Prefix extends string = "">(
+  table: Numbers,
+  flags: NoInfer<Readonly<Record<FieldOf<Prefix, Documented<Numbers>>, number>>>,
+  prefix?: Prefix,
+): Readonly<Record<Documented<Numbers>, number>> {
+  const byField: Readonly<Record<string, number>> = flags;
+  const values = documentedIn(table, prefix).map(({ field, name }) => [name, byField[field]]);
+  return Object.fromEntries(values);
 }
 
-function fieldOf(prefix: string, name: string): string {
-  return `${prefix}${name.charAt(0).toUpperCase()}${name.slice(1)}`;
+function documentedIn(
+  table: Table,
+  prefix = "",
+): { readonly name: string; readonly field: string; readonly option: DeclaredOption }[] {
+  return Object.entries(table).flatMap(([name, number]) => {
+    const { doc } = numberOption(number);
+    if (doc === undefined) return [];
+    const field = prefix === "" ? name : prefix + name.charAt(0).toUpperCase() + name.slice(1);
+    return [{ name, field, option: declared(number, doc) }];
+  });
 }

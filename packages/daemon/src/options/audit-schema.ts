@@ -1,6 +1,10 @@
 import { resolve } from "node:path";
-import { pickDeclared } from "@caucus/base";
-import { type AnySchema, allDeclared, type FlagsOf } from "@caucus/cli-base/internal";
+import {
+  type AnySchema,
+  type FlagsOf,
+  flagsOfTable,
+  valuesOfTable,
+} from "@caucus/cli-base/internal";
 import type { AuditOptions } from "@caucus/security";
 import { AUDIT_LEVELS, AUDIT_OPTIONS } from "@caucus/security/defaults";
 
@@ -25,7 +29,7 @@ export const AUDIT_SCHEMA = {
     requires: ["auditFile"],
     doc: "Refuses an administrative call with 503 unless its audit record is on disk first. Requests for keys are always served.",
   },
-  ...allDeclared(AUDIT_OPTIONS),
+  ...flagsOfTable(AUDIT_OPTIONS),
 } as const satisfies AnySchema;
 
 export type AuditFlags = FlagsOf<typeof AUDIT_SCHEMA>;
@@ -37,5 +41,5 @@ export interface AuditSettings extends AuditOptions {
 export function auditSettings(flags: AuditFlags): AuditSettings | undefined {
   const { auditFile, auditLevel: level, auditRequired: isRequired } = flags;
   if (auditFile === undefined) return undefined;
-  return { ...pickDeclared(AUDIT_OPTIONS, flags), file: resolve(auditFile), level, isRequired };
+  return { ...valuesOfTable(AUDIT_OPTIONS, flags), file: resolve(auditFile), level, isRequired };
 }

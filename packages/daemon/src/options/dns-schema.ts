@@ -1,9 +1,9 @@
 import { CaucusError } from "@caucus/base";
 import {
   type AnySchema,
-  allDeclared,
   type FlagsOf,
-  pickPrefixed,
+  flagsOfTable,
+  valuesOfTable,
   withRules,
 } from "@caucus/cli-base/internal";
 import type { DnsOptions } from "@caucus/dns";
@@ -48,7 +48,7 @@ export const DNS_SCHEMA = {
         excludes: ["dnsRole", "dnsTokenFile"],
         doc: "DNS serves what Consul's anonymous token may read.",
       },
-      ...allDeclared(DNS_OPTIONS, "dns"),
+      ...flagsOfTable(DNS_OPTIONS, "dns"),
     },
   ),
 } as const satisfies AnySchema;
@@ -65,5 +65,5 @@ export function dnsSettings(flags: DnsFlags): DnsSettings | undefined {
   }
   const { dnsAnonymous: isAnonymous, dnsRole: role, dnsTokenFile: file } = flags;
   const token = isAnonymous || file !== undefined ? { file } : undefined;
-  return { ...pickPrefixed(DNS_OPTIONS, "dns", flags), domain, role, token };
+  return { ...valuesOfTable(DNS_OPTIONS, flags, "dns"), domain, role, token };
 }

@@ -3,10 +3,10 @@
 import { CaucusError, defaultsOf } from "@caucus/base";
 import {
   type AnySchema,
-  allDeclared,
   declared,
   type FlagsOf,
-  pickPrefixed,
+  flagsOfTable,
+  valuesOfTable,
   withRules,
 } from "@caucus/cli-base/internal";
 import type { EtcdOptions } from "@caucus/etcd";
@@ -68,7 +68,7 @@ export const ETCD_SCHEMA = {
         AUTH_TOKEN_TTL_MS,
         "The lifetime of the token that an etcd client gets for its password.",
       ),
-      ...allDeclared(ETCD_OPTIONS, "etcd"),
+      ...flagsOfTable(ETCD_OPTIONS, "etcd"),
     },
   ),
 } as const satisfies AnySchema;
@@ -94,7 +94,7 @@ export function etcdSettings(
     );
   }
   return {
-    ...pickPrefixed(ETCD_OPTIONS, "etcd", flags),
+    ...valuesOfTable(ETCD_OPTIONS, flags, "etcd"),
     certificateRole: flags.etcdCertificateRole,
     anonymousRole: flags.etcdAnonymousRole,
     requiresCertificate: flags.etcdClientCertAuth || flags.clientCertAuth,

@@ -1,4 +1,4 @@
-import { type AnySchema, allDeclared, declared, withRules } from "@caucus/cli-base/internal";
+import { type AnySchema, declared, flagsOfTable, withRules } from "@caucus/cli-base/internal";
 import { GOSSIP_CLUSTER, GOSSIP_OPTIONS } from "@caucus/node/defaults";
 
 export const GOSSIP_SCHEMA = {
@@ -53,7 +53,7 @@ export const GOSSIP_SCHEMA = {
         ...declared(GOSSIP_OPTIONS.gossipIntervalMs, "The time between two rounds of gossip."),
         aliases: ["interval"],
       },
-      ...allDeclared(GOSSIP_OPTIONS),
+      ...flagsOfTable(GOSSIP_OPTIONS),
     },
   ),
 } as const satisfies AnySchema;

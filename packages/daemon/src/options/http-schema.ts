@@ -1,4 +1,4 @@
-import { type AnySchema, allDeclared, type FlagsOf } from "@caucus/cli-base/internal";
+import { type AnySchema, type FlagsOf, flagsOfTable } from "@caucus/cli-base/internal";
 import { DIALECTS, HTTP_OPTIONS } from "@caucus/http/defaults";
 
 const MINUTE_MS = 60_000;
@@ -42,7 +42,7 @@ export const HTTP_SCHEMA = {
     requires: ["rateLimitMax"],
     doc: "The length of the window of --rate-limit-max.",
   },
-  ...allDeclared(HTTP_OPTIONS),
+  ...flagsOfTable(HTTP_OPTIONS),
 } as const satisfies AnySchema;
 
 export type HttpFlags = FlagsOf<typeof HTTP_SCHEMA>;

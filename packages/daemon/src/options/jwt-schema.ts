@@ -1,5 +1,9 @@
-import { pickDeclared } from "@caucus/base";
-import { type AnySchema, allDeclared, type FlagsOf } from "@caucus/cli-base/internal";
+import {
+  type AnySchema,
+  type FlagsOf,
+  flagsOfTable,
+  valuesOfTable,
+} from "@caucus/cli-base/internal";
 import type { JwtOptions } from "@caucus/security";
 import {
   JWT_ALGORITHMS,
@@ -42,7 +46,7 @@ export const JWT_SCHEMA = {
     type: "flag",
     doc: "Splits a string in the roles claim at its spaces, as for scope and scp. Use this only if the issuer's role names never contain spaces.",
   },
-  ...allDeclared(JWT_OPTIONS),
+  ...flagsOfTable(JWT_OPTIONS),
 } as const satisfies AnySchema;
 
 export type JwtFlags = FlagsOf<typeof JWT_SCHEMA>;
@@ -52,7 +56,7 @@ export function jwtSettings(flags: JwtFlags): JwtOptions | undefined {
   if (keysFile === undefined || issuer === undefined || audience === undefined) return undefined;
   const { jwtAlgorithms: algorithms, jwtRolesClaim: rolesClaim } = flags;
   return {
-    ...pickDeclared(JWT_OPTIONS, flags),
+    ...valuesOfTable(JWT_OPTIONS, flags),
     keysFile,
     issuer,
     audience,

@@ -48,7 +48,7 @@ test("passes addresses, timing and compaction on", () => {
   assert.equal(settings.node.version, "1.2.3");
 });
 
-test("each number with a doc in a package's table is a flag, whose value reaches that package", () => {
+test("each number with a doc in a package's table is a flag, whose value is in its settings", () => {
   const on = [
     ...["--dns-addr=a:1", "--etcd-addr=a:2", "--audit-file=a"],
     ...["--jwt-keys-file=k", "--jwt-issuer=i", "--jwt-audience=a"],
@@ -69,8 +69,9 @@ test("each number with a doc in a package's table is a flag, whose value reaches
     const flags = Object.entries(table).filter(([, option]) => numberOption(option).doc);
     assert.ok(flags.length > 0, Object.keys(table).join());
     for (const [name, option] of flags) {
-      const flag = `--${prefix}${optionName(name)}=${option.default + 1}`;
-      assert.equal(Object(partOf(settingsOf([...on, flag])))[name], option.default + 1, flag);
+      const value = option.default + (option.default === option.max ? -1 : 1);
+      const flag = `--${prefix}${optionName(name)}=${value}`;
+      assert.equal(Object(partOf(settingsOf([...on, flag])))[name], value, flag);
     }
   }
 });

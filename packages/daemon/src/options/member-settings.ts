@@ -1,6 +1,7 @@
 /** Turns the flags of `caucus node` into the settings of a node. */
 import { resolve } from "node:path";
-import { CaucusError, parseAddress, pickDeclared } from "@caucus/base";
+import { CaucusError, parseAddress } from "@caucus/base";
+import { valuesOfTable } from "@caucus/cli-base/internal";
 import { HTTP_OPTIONS } from "@caucus/http/defaults";
 import type { GossipOptions } from "@caucus/node";
 import {
@@ -95,10 +96,10 @@ export function resolveMemberSettings(
       bootstrap: flags.bootstrap ?? (!flags.standby && isFirst(flags)),
       bootstrapExpect: flags.bootstrapExpect,
       heldLevel: flags.holdStateLevel,
-      ...pickDeclared(NODE_OPTIONS, flags),
-      autopilot: pickDeclared(AUTOPILOT_OPTIONS, flags),
-      raft: { ...pickDeclared(RAFT_OPTIONS, flags), heartbeatIntervalMs: flags.heartbeatMs },
-      raftDriver: pickDeclared(RAFT_DRIVER_OPTIONS, flags),
+      ...valuesOfTable(NODE_OPTIONS, flags),
+      autopilot: valuesOfTable(AUTOPILOT_OPTIONS, flags),
+      raft: { ...valuesOfTable(RAFT_OPTIONS, flags), heartbeatIntervalMs: flags.heartbeatMs },
+      raftDriver: valuesOfTable(RAFT_DRIVER_OPTIONS, flags),
     },
   };
 }
@@ -150,13 +151,13 @@ function gossipOptions(flags: NodeFlags, addresses: Addresses): GossipOptions {
  */
 export function gossipRules(flags: NodeFlags): Partial<GossipOptions> {
   const { clusterId, intervalMs } = flags;
-  return { ...pickDeclared(GOSSIP_OPTIONS, flags), gossipIntervalMs: intervalMs, clusterId };
+  return { ...valuesOfTable(GOSSIP_OPTIONS, flags), gossipIntervalMs: intervalMs, clusterId };
 }
 
 /** The settings of the HTTP server. Also used by the gossip demo. */
 export function httpSettings(flags: NodeFlags, addresses: Addresses): HttpSettings {
   return {
-    ...pickDeclared(HTTP_OPTIONS, flags),
+    ...valuesOfTable(HTTP_OPTIONS, flags),
     dialects: flags.dialects,
     consul: consulSettings(flags),
     forwardWrites: flags.forwardWrites,

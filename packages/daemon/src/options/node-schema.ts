@@ -4,10 +4,10 @@ import { CaucusError, LOG_LEVELS } from "@caucus/base";
 import { FULL_MEMORY_MB, MEMORY_MB_MIN } from "@caucus/base/internal";
 import {
   type AnySchema,
-  allDeclared,
   checkRules,
   declared,
   type FlagsOf,
+  flagsOfTable,
   HELD_LEVELS,
   type OptionGroup,
   type OptionSpec,
@@ -48,18 +48,13 @@ export const LOG_SCHEMA = {
   },
 } as const satisfies AnySchema;
 
-/** The timing of elections and heartbeats should be the same for every member of a cluster. */
 const CONSENSUS_SCHEMA = {
-  electionTimeoutMs: declared(
-    RAFT_OPTIONS.electionTimeoutMs,
-    "How long a follower waits for a leader before it starts an election. The actual time is random, between this and twice as long.",
-  ),
   heartbeatMs: declared(
     RAFT_OPTIONS.heartbeatIntervalMs,
     "How often an idle leader sends heartbeats. At most a third of the election timeout.",
   ),
-  ...allDeclared(RAFT_OPTIONS),
-  ...allDeclared(RAFT_DRIVER_OPTIONS),
+  ...flagsOfTable(RAFT_OPTIONS),
+  ...flagsOfTable(RAFT_DRIVER_OPTIONS),
 } as const satisfies AnySchema;
 
 const IDENTITY_SCHEMA = {
@@ -162,8 +157,8 @@ const CLUSTER_SCHEMA = {
     appliesTo: "member",
     doc: "The member receives all data, but never votes. A cluster that has lost its voters can be recovered from it.",
   },
-  ...allDeclared(NODE_OPTIONS),
-  ...allDeclared(AUTOPILOT_OPTIONS),
+  ...flagsOfTable(NODE_OPTIONS),
+  ...flagsOfTable(AUTOPILOT_OPTIONS),
 } as const satisfies AnySchema;
 
 const PROCESS_SCHEMA = {

@@ -52,24 +52,31 @@ export type RaftOptions = Partially<RaftConfig>;
 
 const MIB = 1024 * 1024;
 
-/** Default and range of each option. */
-export const RAFT_OPTIONS: NumberOptions<RaftConfig, "uncommittedBytesMax"> = {
-  electionTimeoutMs: { default: 600, min: 50, max: 60_000, unit: "ms" },
-  heartbeatIntervalMs: { default: 100, min: 10, max: 30_000, unit: "ms" },
-  diskTimeoutMs: { default: 600, unit: "ms" },
-  entriesPerMessageMax: 1024,
-  bytesPerMessageMax: MIB,
-  inflightMessagesMax: 64,
-  inflightBytesMax: 16 * MIB,
-  uncommittedBytesMax: {
-    default: 64 * MIB,
-    min: 1_024,
-    unit: "bytes",
-    doc: "A leader refuses writes as overloaded when more bytes than this are uncommitted or not yet on its own disk. The default shrinks with --memory-mb.",
-  },
-  applyBytesMax: MIB,
-  readsMax: 4096,
-};
+/** Default and range of each option, and the help of those that are flags of `caucus node`. */
+export const RAFT_OPTIONS: NumberOptions<RaftConfig, "electionTimeoutMs" | "uncommittedBytesMax"> =
+  {
+    electionTimeoutMs: {
+      default: 600,
+      min: 50,
+      max: 60_000,
+      unit: "ms",
+      doc: "How long a follower waits for a leader before it starts an election. The actual time is random, between this and twice as long.",
+    },
+    heartbeatIntervalMs: { default: 100, min: 10, max: 30_000, unit: "ms" },
+    diskTimeoutMs: { default: 600, unit: "ms" },
+    entriesPerMessageMax: 1024,
+    bytesPerMessageMax: MIB,
+    inflightMessagesMax: 64,
+    inflightBytesMax: 16 * MIB,
+    uncommittedBytesMax: {
+      default: 64 * MIB,
+      min: 1_024,
+      unit: "bytes",
+      doc: "A leader refuses writes as overloaded when more bytes than this are uncommitted or not yet on its own disk. The default shrinks with --memory-mb.",
+    },
+    applyBytesMax: MIB,
+    readsMax: 4096,
+  };
 
 export const RAFT_DEFAULTS: RaftConfig = defaultsOf(RAFT_OPTIONS);
 

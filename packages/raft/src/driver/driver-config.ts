@@ -47,7 +47,7 @@ export type RaftDriverOptions = Partially<RaftDriverConfig>;
 
 const MIB = 1024 * 1024;
 
-/** Default and range of each option. */
+/** Default and range of each option, and the help of those that are flags of `caucus node`. */
 export const RAFT_DRIVER_OPTIONS: NumberOptions<
   RaftDriverConfig,
   Exclude<keyof RaftDriverConfig, "tickMs" | "inboxMax">

@@ -1,11 +1,11 @@
 import type { Logger } from "@caucus/base";
 import { MEMORY } from "@caucus/base/internal";
 import type { Standing } from "@caucus/node/internal";
+import { REQUEST_BYTES_MAX } from "../internal-defaults.ts";
 import { clientShareOf } from "../limits/client-shares.ts";
 import { MemoryBudget } from "./memory-budget.ts";
 
 const MIB = 1_024 * 1_024;
-export const REQUEST_BYTES_MAX: number = 10 * MIB;
 /** The etcd port joins all events of a revision, which must fit for any caller and with any sum. */
 const CLIENT_EVENT_BYTES = 32 * MIB;
 /** What one view, and one slot, count for in their budgets. */
