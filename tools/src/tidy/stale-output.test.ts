@@ -13,6 +13,7 @@ test("compiled files whose source is gone are stale, the others are not", () => 
     "packages/raft/dist/src/renamed.d.ts.map": "",
     "packages/raft/dist/tsconfig.tsbuildinfo": "",
     "packages/cli/dist/bundle/caucus.js": "",
+    "dist/client.d.ts": "",
     "packages/rpc/dist/peer.proto": "",
   });
   const stale = ["packages/raft/dist/src/renamed.js", "packages/raft/dist/src/renamed.d.ts.map"];

@@ -12,8 +12,8 @@ export function staleOutput(repository: Repository): Problem[] {
 export function staleFiles(repository: Repository): string[] {
   return [...repository.paths].filter((path) => {
     if (!isBuilt(path) || !/\.(js|d\.ts)(\.map)?$/.test(path)) return false;
-    // Bundles are made anew by each build, from many sources.
-    if (/\/dist\/(bundle|site)\//.test(path)) return false;
+    // Bundles are made anew by each build, from many sources. `npm pack` does so at the root.
+    if (/^dist\/|\/dist\/(bundle|site)\//.test(path)) return false;
     const compiled = path.replace(/\.(?:js|d\.ts)(?:\.map)?$/, ".js");
     return ["", "x"].every((ending) => !repository.paths.has(sourceOf(compiled) + ending));
   });
