@@ -82,6 +82,14 @@ test("H102: an address that keeps failing gets 429, but its good token and other
   );
 });
 
+test("a throttled client still learns what is wrong with its credential", async (t) => {
+  const api = await serveSecured(t);
+  const url = `/api/auth/whoami?token=${createToken().text}`;
+  const responses = await Promise.all(Array.from({ length: 50 }, () => api.server.inject({ url })));
+  const throttled = responses.find(({ statusCode }) => statusCode === 429);
+  assert.match(`${throttled?.body}`, /within a minute: a token in a URL is not accepted/);
+});
+
 test("a token that has expired does not use up the limit of its successor", async (t) => {
   const api = await serveSecured(t);
   const role = { limits: { requests_per_second: 1 } };

@@ -117,8 +117,8 @@ function unverified(
     default: {
       const issuer = quoted(commonName(certificate.issuer));
       const own = ring.map(({ keyId }) => formatKeyId(keyId)).join(" and ");
-      const further =
-        clientCa === undefined || isBetweenPeers ? "" : ", and the CAs of --client-ca-file";
+      const ofClients = clientCa === undefined ? "no" : "the CAs of";
+      const further = isBetweenPeers ? "" : `, and ${ofClients} --client-ca-file`;
       const trusted =
         isBetweenPeers && peer !== undefined
           ? "the CAs of --peer-ca-file"

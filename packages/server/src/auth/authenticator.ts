@@ -140,7 +140,7 @@ export class Authenticator {
         outcome: "not_applied",
       });
     }
-    if (!this.#mayFail(call, 1)) throw this.#throttled(call);
+    if (!this.#mayFail(call, 1)) throw this.#throttled(call, hint);
     return commandError({ ...INVALID_CREDENTIAL, message: hint ?? INVALID_CREDENTIAL.message });
   }
 
@@ -148,8 +148,10 @@ export class Authenticator {
     return this.#failures.spend(clientNetwork(peer.source), FAILURES, failures);
   }
 
-  #throttled(call: Call): CaucusError {
-    const message = `the credential is not valid, like more than ${FAILURES.burst} others from this address within a minute`;
+  /** etcd's client repeats a call until it gets this error, so only here does its user see `hint`. */
+  #throttled(call: Call, hint?: string): CaucusError {
+    const cause = hint === undefined ? "" : `: ${hint}`;
+    const message = `the credential is not valid, like more than ${FAILURES.burst} others from this address within a minute${cause}`;
     const error = new CaucusError("rate_limited", message, {
       reason: "invalid_token",
       outcome: "not_applied",
