@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test } from "node:test";
+import { createServer } from "node:tls";
 import { createClient, nodeTransport } from "../src/index.ts";
 import { startFakeNode } from "./fake-node.ts";
 import { scriptedCluster } from "./scripted-cluster.ts";
@@ -112,4 +114,12 @@ test("mistakes with TLS are explained at once", async () => {
   await assert.rejects(client.write("k", "v"), { reason: "tls", outcome: "not_applied", message });
   assert.throws(() => nodeTransport({ ca: "ca.pem" }), /CA must be .* PEM/);
   assert.throws(() => nodeTransport({ key: "key.pem" }), /given together/);
+});
+
+test("a client that speaks TLS to an agent without a certificate is told to use http", async (t) => {
+  const agent = createServer().listen(0, "127.0.0.1");
+  t.after(() => agent.close());
+  await once(agent, "listening");
+  const client = createClient({ endpoints: [`https://127.0.0.1:${Object(agent.address()).port}`] });
+  await assert.rejects(client.get("k"), { reason: "tls", message: /agent .* needs http:/ });
 });

@@ -170,6 +170,10 @@ const TLS_FAILURES: readonly (readonly [code: RegExp, words: string])[] = [
     /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/,
     "it does not speak TLS; a node without a secret needs http://",
   ],
+  [
+    /ALERT_HANDSHAKE_FAILURE/,
+    "it has no certificate, or no cipher in common with this client; an agent without a certificate needs http://",
+  ],
 ];
 
 function tlsError(url: string, cause: NodeJS.ErrnoException): CaucusError | undefined {
