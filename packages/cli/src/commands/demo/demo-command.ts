@@ -157,7 +157,8 @@ async function watchOver(
       dnsPort: ports.dns[index],
     }));
     if (files !== undefined) await writeToken(endpoints, files);
-    context.stdout.write(welcomeText(nodes, dataDir, files));
+    const isUnderNpm = context.environment["npm_command"] !== undefined;
+    context.stdout.write(welcomeText(nodes, dataDir, files, isUnderNpm));
   }
   output.endStart(false);
   const revival = reviveOnSignal(children, start, output);

@@ -69,7 +69,8 @@ export interface DemoNodeView {
 export function welcomeText(
   nodes: readonly DemoNodeView[],
   dataDir: string,
-  files?: DemoFiles,
+  files: DemoFiles | undefined,
+  isUnderNpm: boolean,
 ): string {
   const at = (index: number): string => `${nodes[index % nodes.length]?.endpoint}`;
   const curl =
@@ -102,7 +103,7 @@ export function welcomeText(
     `  ${curl} -X PUT ${at(0)}/api/services/web/instances/web-1 ${json} -d '{"port":8080}'`,
     `  dig @${HOST} -p ${nodes[1]?.dnsPort} +short web.service.consul SRV`,
     "",
-    ...(files === undefined ? [] : securityLines(at(0), files)),
+    ...(files === undefined ? [] : securityLines(at(0), files, isUnderNpm)),
     "See what happens when a node dies: kill -9 its pid, then write and read again.",
     "The demo then says how to start it again.",
     `Data: ${dataDir}`,
@@ -120,14 +121,20 @@ function etcdctl(nodes: readonly DemoNodeView[], files: DemoFiles | undefined): 
   return `ETCDCTL_USER="demo:$(cat ${quoted(files.tokenFile)})" ${command} --cacert ${quoted(files.caFile)}`;
 }
 
-function securityLines(endpoint: string, { caFile, secretFile, tokenFile }: DemoFiles): string[] {
+function securityLines(
+  endpoint: string,
+  { caFile, secretFile, tokenFile }: DemoFiles,
+  isUnderNpm: boolean,
+): string[] {
+  // Where Caucus is not installed, npx would look for another package of that name in the registry.
+  const caucus = isUnderNpm ? "npx caucus" : "caucus";
   const ca = quoted(caFile);
   return [
     "Without the token you get 401. With the secret you are root:",
     "",
     `  curl --cacert ${ca} ${endpoint}/api/read/hello`,
-    `  npx caucus kv get hello --endpoint ${endpoint} --ca-file ${ca} --token-file ${quoted(tokenFile)}`,
-    `  npx caucus auth token list --endpoint ${endpoint} --secret-file ${quoted(secretFile)}`,
+    `  ${caucus} kv get hello --endpoint ${endpoint} --ca-file ${ca} --token-file ${quoted(tokenFile)}`,
+    `  ${caucus} auth token list --endpoint ${endpoint} --secret-file ${quoted(secretFile)}`,
     "",
   ];
 }

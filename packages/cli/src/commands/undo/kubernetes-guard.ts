@@ -138,7 +138,8 @@ export function applyReview(
 ): void {
   for (const warning of warnings) stderr.write(`${warning}\n`);
   if (danger === undefined || flags.controllersStopped) return;
-  const message = `${danger}; ${doomed > 0 ? "to write it anyway, " : ""}${STOP_CONTROLLERS}`;
+  const alternative = doomed > 0 ? "follow the advice above, or to write it anyway, " : "";
+  const message = `${danger}; ${alternative}${STOP_CONTROLLERS}`;
   if (!flags.dryRun) throw new ExitError("refused", `${message} (nothing was written)`);
   stderr.write(`${message}\n`);
 }
