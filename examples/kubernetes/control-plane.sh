@@ -49,6 +49,7 @@ while kill -0 $server 2>/dev/null && kill -0 $scheduler 2>/dev/null && kill -0 $
     kube-controller-manager "${shared[@]}" --root-ca-file=api.crt --service-account-private-key-file=api.key \
       --flex-volume-plugin-dir=flex >>controller-manager.log 2>&1 &
     manager=$!
+    echo "The controller manager is started."
   fi
   sleep 0.5
 done

@@ -15,7 +15,7 @@ wait_for Kubernetes kubectl --kubeconfig "$WORK_DIR/kubeconfig" --cache-dir "$WO
 cat <<END
 Kubernetes runs on Caucus. In another terminal:
 
-  export KUBECONFIG=$WORK_DIR/kubeconfig
+  export KUBECONFIG=$WORK_DIR/kubeconfig CAUCUS_ENDPOINT=127.0.0.1:$PORT_BASE
   kubectl create deployment web --image=nginx --replicas=3
   kubectl get pods
   npx caucus kv list /registry/pods/ --keys-only --endpoint 127.0.0.1:$PORT_BASE
