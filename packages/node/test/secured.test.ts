@@ -34,7 +34,7 @@ test("a node with a former secret waits and says why, and joins once it has the 
     const security = await NodeSecurity.create({ ring: [former] });
     await late.start({ join: [first.address], security });
     const ids = new RegExp(
-      `${formatKeyId(ring[0].keyId)}.*this node has secret ${formatKeyId(former.keyId)}`,
+      `${formatKeyId(ring[0].keyId)}.*this node trusts only the CA of its secret .id ${formatKeyId(former.keyId)}`,
     );
     await eventually("it names both secrets", () => ids.test(security.warnings().join()));
     assert.ok(security.refusedPeers.counts.get("chain"));

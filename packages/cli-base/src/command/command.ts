@@ -144,10 +144,13 @@ function layersBelow(
 
 /** Names the options that may help, which neither a node nor the client knows. */
 function hintFor(thrown: unknown, sources: Sources): string | undefined {
-  const { reason } = CaucusError.from(thrown);
+  const { message, reason } = CaucusError.from(thrown);
   if (reason === "no_credential")
     return "; use --token-file, --cert-file, --secret-file or --profile; a node without --id passes on only tokens";
-  if (reason === "tls") return "; the CA comes from --ca-file, --ca-pin or --secret-file";
+  if (reason === "tls")
+    return /\bCA\b/.test(message)
+      ? "; the CA comes from --ca-file, --ca-pin or --secret-file"
+      : undefined;
   const asksDefaults =
     sources["endpoint"]?.kind === "default" &&
     ![sources["fromEtcd"], sources["fromConsul"]].some((one) => one?.kind === "flag");

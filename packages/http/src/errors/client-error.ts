@@ -40,7 +40,8 @@ export function refuseConnection(socket: Socket, firstBytes: Buffer, detail: str
 /** Does not redirect: a client that followed would keep sending its token in the clear first. */
 export function refusePlaintext(socket: Socket): void {
   socket.on("error", () => {}).resume();
-  const detail = "this port speaks TLS: use https://, with the cluster's CA and a credential";
+  const detail =
+    "this port speaks TLS: use https://, with the cluster's CA and a credential; the caucus command takes those from --profile, --secret-file, or --ca-file and --token-file";
   socket.end(textOf(problemOf("invalid_argument", detail)));
   closeLater(socket);
 }

@@ -117,16 +117,17 @@ function unverified(
     default: {
       const issuer = quoted(commonName(certificate.issuer));
       const own = ring.map(({ keyId }) => formatKeyId(keyId)).join(" and ");
-      const ofClients = clientCa === undefined ? "no" : "the CAs of";
-      const further = isBetweenPeers ? "" : `, and ${ofClients} --client-ca-file`;
-      const trusted =
-        isBetweenPeers && peer !== undefined
-          ? "the CAs of --peer-ca-file"
-          : `secret ${own}${further}`;
+      const ofSecret = `the CA of its secret (id ${own})`;
+      const amongPeers = peer === undefined ? ofSecret : "--peer-ca-file";
+      const amongClients =
+        clientCa === undefined
+          ? `${ofSecret}, because it has no --client-ca-file`
+          : `--client-ca-file and ${ofSecret}`;
+      const trusted = isBetweenPeers ? amongPeers : amongClients;
       return refused(
         "chain",
         certificate,
-        `is from ${issuer}, which can't be verified: this node has ${trusted}`,
+        `is from ${issuer}, which can't be verified: this node trusts only ${trusted}`,
       );
     }
   }
