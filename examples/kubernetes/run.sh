@@ -12,10 +12,11 @@ API_PORT=$((PORT_BASE + 6)) "$here/control-plane.sh" --etcd-servers="http://${ET
   --etcd-compaction-interval=0 &
 plane=$!
 wait_for Kubernetes kubectl --kubeconfig "$WORK_DIR/kubeconfig" --cache-dir "$WORK_DIR/cache" get serviceaccount default
+commands=$(cd "$here/../../node_modules/.bin" && pwd)
 cat <<END
 Kubernetes runs on Caucus. In another terminal:
 
-  export KUBECONFIG=$WORK_DIR/kubeconfig CAUCUS_ENDPOINT=127.0.0.1:$PORT_BASE
+  export KUBECONFIG=$WORK_DIR/kubeconfig CAUCUS_ENDPOINT=127.0.0.1:$PORT_BASE PATH="$commands:\$PATH"
   kubectl create deployment web --image=nginx --replicas=3
   kubectl get pods
   npx caucus kv list /registry/pods/ --keys-only --endpoint 127.0.0.1:$PORT_BASE
