@@ -288,6 +288,19 @@ test("V17: an overdue check is counted and logged, and the probe of a removed on
   assert.deepEqual([a1.stats().overdueChecks, signals[0]?.aborted], [0, true]);
 });
 
+test("V21: a node removes an instance that its earlier process declared, even if that write comes late", async () => {
+  const world = new SmallWorld();
+  const [lost, kept] = ["lost", "kept"].map((service) =>
+    newRegistration({ service, isDeclared: true }),
+  );
+  const node = world.start("a1", kept && [kept]);
+  await world.pass(5_000);
+  await world.finish(world.writes(node).register(lost ?? assert.fail()));
+  assert.ok(world.leader.catalog().serviceNames().includes("lost"));
+  await world.pass(5_000);
+  assert.deepEqual(world.leader.catalog().serviceNames(), ["kept"]);
+});
+
 test("V13: a node without a copy refuses reads, and registers what it declares once it has one", async () => {
   const world = new SmallWorld();
   const [one, two] = ["one", "two"].map((service) =>

@@ -120,7 +120,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "instance that is no longer declared stays",
-    registry("driver/own-node", "!isDeclared || declared", "true || declared"),
+    registry("driver/own-node", "!isDeclared || declaredIds", "true || declaredIds"),
   ),
   mutant(
     "namesake elsewhere takes the name at once",

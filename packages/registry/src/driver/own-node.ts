@@ -199,32 +199,22 @@ export class OwnNode {
   }
 
   /** Each is registered once, so that a deregistration lasts until the next start. */
-  async #declare({ checks: held, createIndex, name }: RegistryNode): Promise<void> {
+  async #declare(record: RegistryNode): Promise<void> {
     const { catalog, origin } = this.#parts.follower;
+    const { createIndex, name } = record;
     const declared = this.#parts.declared();
-    const life = `${origin} ${createIndex}`;
-    if (this.#done?.life === life && this.#tidied === declared) return;
-    const before = this.#done?.life === life ? this.#done.registrations : undefined;
     const checks = this.#parts.declaredChecks?.() ?? [];
+    const life = `${origin} ${createIndex}`;
+    const removals = this.#removals(record, declared, checks);
+    if (this.#done?.life === life && this.#tidied === declared && removals.length === 0) return;
+    const before = this.#done?.life === life ? this.#done.registrations : undefined;
     const registrations = new Set([...declared, ...checks].filter((each) => before?.has(each)));
     this.#done = { life, registrations };
-    const commands: [RegistryCommand, (Registration | Check)?][] = [];
-    const ofNode = { kind: "set-check", node: name, id: "", service: "" } as const;
-    for (const { id } of held.filter(isDeclaredCheck))
-      if (!checks.some((each) => each.id === id))
-        commands.push([{ ...ofNode, checkId: id, check: undefined }]);
+    const commands = removals.map((command): [RegistryCommand, (Registration | Check)?] => [
+      command,
+    ]);
     for (const check of checks.filter((each) => !registrations.has(each)))
-      commands.push([{ ...ofNode, checkId: check.id, check }, check]);
-    for (const { id, isDeclared, modifyIndex: ifIndex } of catalog.instancesOf(name)) {
-      if (!isDeclared || declared.some((each) => each.id === id)) continue;
-      const report = {
-        id,
-        ifIndex,
-        results: [],
-        removal: "the settings of its node no longer name it",
-      };
-      commands.push([{ kind: "report-checks", node: name, reports: [report] }]);
-    }
+      commands.push([settingCheck(name, check.id, check), check]);
     for (const registration of declared.filter((each) => !registrations.has(each))) {
       const command = registering(catalog, name, registration, false);
       if (isRegistered(catalog, command)) registrations.add(registration);
@@ -248,6 +238,32 @@ export class OwnNode {
   }
 
   /**
+   * V21: removes what was declared, and is not in the settings any more. It can appear at any time,
+   * because the write of an earlier process may be committed after that process has ended.
+   */
+  #removals(
+    { checks: held, name: node }: RegistryNode,
+    declared: readonly Registration[],
+    checks: readonly Check[],
+  ): RegistryCommand[] {
+    const commands = held
+      .filter((check) => isDeclaredCheck(check) && !checks.some(({ id }) => id === check.id))
+      .map(({ id }) => settingCheck(node, id, undefined));
+    const declaredIds = new Set(declared.map(({ id }) => id));
+    const { catalog } = this.#parts.follower;
+    for (const { id, isDeclared, modifyIndex: ifIndex } of catalog.instancesOf(node)) {
+      if (!isDeclared || declaredIds.has(id)) continue;
+      const removal = "the settings of its node no longer name it";
+      commands.push({
+        kind: "report-checks",
+        node,
+        reports: [{ id, ifIndex, results: [], removal }],
+      });
+    }
+    return commands;
+  }
+
+  /**
    * V21: a node would look healthier without a check that exceeds its limit, so it is in maintenance
    * meanwhile. The limit depends on the state level, and checks from the API count for it too.
    */
@@ -267,4 +283,8 @@ export class OwnNode {
     const { follower, link } = this.#parts;
     await follower.reach(await link.write(command));
   }
+}
+
+function settingCheck(node: string, checkId: string, check: Check | undefined): RegistryCommand {
+  return { kind: "set-check", node, id: "", service: "", checkId, check };
 }
