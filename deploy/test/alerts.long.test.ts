@@ -23,7 +23,13 @@ import {
   withCluster,
   write,
 } from "@caucus/cli/testing";
-import { needs, needsRoot, start, temporaryFolder } from "@caucus/e2e/testing";
+import {
+  needs,
+  needsRoot,
+  start,
+  temporaryFolder,
+  turnReadOnlyBetweenSyncs,
+} from "@caucus/e2e/testing";
 import { authorityBundle, createSecret } from "@caucus/security";
 import { certificateFor, requestHttps } from "@caucus/security/testing";
 import { openStorage } from "@caucus/storage";
@@ -339,7 +345,7 @@ test("a disk runs low, fills up, gets room, and turns read-only", {
     await rm(filler);
     await shows(node, /^caucus_disk_refusing_writes 0/m);
     await firesIn("ok");
-    disk.turnReadOnly();
+    await turnReadOnlyBetweenSyncs(disk, node);
     await assert.rejects(write(node, "key", "value"));
     await firesIn("unwritable", "CaucusDiskFull", "CaucusNoLeader");
   });

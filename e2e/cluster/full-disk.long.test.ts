@@ -20,6 +20,7 @@ import {
   withCluster,
 } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
+import { turnReadOnlyBetweenSyncs } from "../testing/read-only-disk.ts";
 
 const MIB = 2 ** 20;
 const TINY = 72;
@@ -225,7 +226,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
       const disk = new SmallDisk(SMALL);
       return withDisks([disk, ...disksOf(SMALL, SMALL)], async (trial, cluster) => {
         const node = cluster.node(1);
-        disk.turnReadOnly();
+        await turnReadOnlyBetweenSyncs(disk, node);
         // The outcome of the writes that find this out is unknown.
         await eventually("a write", () => trial.write());
         await says(node, /^503 .*is read-only/);

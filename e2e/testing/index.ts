@@ -10,5 +10,6 @@ export {
   temporaryFolder,
   textOf,
 } from "./programs.ts";
+export { turnReadOnlyBetweenSyncs } from "./read-only-disk.ts";
 export { starve } from "./starve.ts";
 export { routesTo } from "./traffic.ts";

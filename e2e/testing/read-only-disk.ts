@@ -1,0 +1,20 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { eventually } from "@caucus/base/testing";
+import type { NodeProcess, SmallDisk } from "@caucus/cli/testing";
+
+/**
+ * Makes the disk read-only while the node is paused. A sync that was under way would fail with an I/O
+ * error instead, after which a node rightly exits.
+ */
+export async function turnReadOnlyBetweenSyncs(disk: SmallDisk, node: NodeProcess): Promise<void> {
+  const threads = `/proc/${node.pid}/task`;
+  const hasStopped = (thread: string): boolean =>
+    /^State:\s+T/m.test(readFileSync(`${threads}/${thread}/status`, "latin1"));
+  node.signal("SIGSTOP");
+  try {
+    await eventually("all threads have stopped", () => readdirSync(threads).every(hasStopped));
+    disk.turnReadOnly();
+  } finally {
+    node.signal("SIGCONT");
+  }
+}
