@@ -77,7 +77,8 @@ describe("caucus demo", { concurrency: false }, () => {
     assert.match(await shell(anonymous), /"status":401/);
     await assertEtcdctlReads(t, started);
     await assertDnsFinds(started, register);
-    const [get, list] = started.printed().match(/(?<=^ {2}(npx )?caucus ).*/gm) ?? [];
+    const [get, list] =
+      started.printed().match(/(?<=^ {2}(npx caucus|node .*caucus\.js'?) ).*/gm) ?? [];
     assert.match((await runCommand(`${get}`.split(" "))).out, /^world/);
     assert.match((await runCommand(`${list}`.split(" "))).out, / demo +admin /);
     started.child.kill("SIGINT");

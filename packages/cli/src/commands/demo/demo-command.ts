@@ -23,7 +23,13 @@ import { describeExit, type NodeExit, spawnNode } from "../../launch/spawn-node.
 import { NodeHome } from "../../launch/start-node.ts";
 import { waitFor, whyNotReady } from "../../launch/waiting.ts";
 import { type DemoChild, reviveOnSignal } from "./demo-child.ts";
-import { createDemoOutput, type DemoFiles, type DemoOutput, welcomeText } from "./demo-output.ts";
+import {
+  commandAsStarted,
+  createDemoOutput,
+  type DemoFiles,
+  type DemoOutput,
+  welcomeText,
+} from "./demo-output.ts";
 import { choosePorts, DEMO_NODES, type DemoPorts, HOST, PORT_SCHEMA } from "./demo-ports.ts";
 
 const DEMO_SCHEMA = {
@@ -157,8 +163,8 @@ async function watchOver(
       dnsPort: ports.dns[index],
     }));
     if (files !== undefined) await writeToken(endpoints, files);
-    const isUnderNpm = context.environment["npm_command"] !== undefined;
-    context.stdout.write(welcomeText(nodes, dataDir, files, isUnderNpm));
+    const caucus = commandAsStarted(process.argv[1] ?? "", context.environment);
+    context.stdout.write(welcomeText(nodes, dataDir, files, caucus));
   }
   output.endStart(false);
   const revival = reviveOnSignal(children, start, output);

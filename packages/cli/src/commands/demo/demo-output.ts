@@ -1,4 +1,5 @@
 /** The output of the demo: its own lines, and the log lines of its nodes. */
+import type { Environment } from "@caucus/cli-base/internal";
 import { createLinePrinter, type TextSink, wantsColour } from "@caucus/cli-base/internal/logger";
 import { HOST } from "./demo-ports.ts";
 
@@ -65,12 +66,21 @@ export interface DemoNodeView {
   readonly pid: number | undefined;
 }
 
+/**
+ * How the user runs `caucus`, judging by how the demo was started. Where Caucus is not installed, npx
+ * would look for another package of that name in the registry.
+ */
+export function commandAsStarted(script: string, environment: Environment): string {
+  if (environment["npm_command"] !== undefined) return "npx caucus";
+  return script.endsWith(".js") ? `node ${quoted(script)}` : "caucus";
+}
+
 /** Commands to try. The lines have no prefix, so that they can be copied. */
 export function welcomeText(
   nodes: readonly DemoNodeView[],
   dataDir: string,
   files: DemoFiles | undefined,
-  isUnderNpm: boolean,
+  caucus: string,
 ): string {
   const at = (index: number): string => `${nodes[index % nodes.length]?.endpoint}`;
   const curl =
@@ -103,7 +113,7 @@ export function welcomeText(
     `  ${curl} -X PUT ${at(0)}/api/services/web/instances/web-1 ${json} -d '{"port":8080}'`,
     `  dig @${HOST} -p ${nodes[1]?.dnsPort} +short web.service.consul SRV`,
     "",
-    ...(files === undefined ? [] : securityLines(at(0), files, isUnderNpm)),
+    ...(files === undefined ? [] : securityLines(at(0), files, caucus)),
     "See what happens when a node dies: kill -9 its pid, then write and read again.",
     "The demo then says how to start it again.",
     `Data: ${dataDir}`,
@@ -124,10 +134,8 @@ function etcdctl(nodes: readonly DemoNodeView[], files: DemoFiles | undefined): 
 function securityLines(
   endpoint: string,
   { caFile, secretFile, tokenFile }: DemoFiles,
-  isUnderNpm: boolean,
+  caucus: string,
 ): string[] {
-  // Where Caucus is not installed, npx would look for another package of that name in the registry.
-  const caucus = isUnderNpm ? "npx caucus" : "caucus";
   const ca = quoted(caFile);
   return [
     "Without the token you get 401. With the secret you are root:",
