@@ -1,8 +1,9 @@
 import type { NumberOptions } from "@caucus/base";
 
-/** {@link DNS_OPTIONS} describes each. */
 export interface DnsLimits {
+  /** How long resolvers may cache a response. */
   readonly ttlSeconds: number;
+  /** By how much the UDP responses to one network may exceed its queries. Loopback has no limit. */
   readonly udpBytesPerSecond: number;
 }
 

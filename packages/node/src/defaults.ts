@@ -17,10 +17,13 @@ export {
   type AutopilotConfig,
 } from "./membership/autopilot/autopilot-options.ts";
 
-/** Limits of the node itself. {@link NODE_OPTIONS} describes each. */
+/** Limits of the node itself. {@link NODE_OPTIONS} has their defaults and ranges. */
 export interface NodeLimits {
+  /** How long gossip must show no cluster before this node creates one. */
   readonly gossipLookMs: number;
+  /** The maximum number of open watches. */
   readonly watchesMax: number;
+  /** Disk space that is reserved for when the disk is full. With 0, the size of the disk decides. */
   readonly diskReserveBytes: number;
 }
 

@@ -13,7 +13,7 @@ export function declared(option: number | NumberDeclaration, doc: string): Decla
 type Table = Readonly<Record<string, number | NumberDeclaration>>;
 
 /** The names of the numbers that have a `doc`. */
-type Documented<Numbers> = {
+type FlagNames<Numbers> = {
   [Name in keyof Numbers]-?: Numbers[Name] extends { readonly doc: string } ? Name : never;
 }[keyof Numbers] &
   string;
@@ -29,7 +29,7 @@ type FieldOf<Prefix extends string, Name extends string> = Prefix extends ""
 export function flagsOfTable<Numbers extends Table, Prefix extends string = "">(
   table: Numbers,
   prefix?: Prefix,
-): Readonly<Record<FieldOf<NoInfer<Prefix>, Documented<Numbers>>, DeclaredOption>> {
+): Readonly<Record<FieldOf<NoInfer<Prefix>, FlagNames<Numbers>>, DeclaredOption>> {
   const options = documentedIn(table, prefix).map(({ field, option }) => [field, option]);
   return Object.fromEntries(options);
 }
@@ -37,9 +37,9 @@ export function flagsOfTable<Numbers extends Table, Prefix extends string = "">(
 /** The values of the options that {@link flagsOfTable} has made, under their names in the table. */
 export function valuesOfTable<Numbers extends Table, Prefix extends string = "">(
   table: Numbers,
-  flags: NoInfer<Readonly<Record<FieldOf<Prefix, Documented<Numbers>>, number>>>,
+  flags: NoInfer<Readonly<Record<FieldOf<Prefix, FlagNames<Numbers>>, number>>>,
   prefix?: Prefix,
-): Readonly<Record<Documented<Numbers>, number>> {
+): Readonly<Record<FlagNames<Numbers>, number>> {
   const byField: Readonly<Record<string, number>> = flags;
   const values = documentedIn(table, prefix).map(({ field, name }) => [name, byField[field]]);
   return Object.fromEntries(values);

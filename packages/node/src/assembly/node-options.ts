@@ -34,10 +34,7 @@ import {
 /** A smaller reserve would not even hold one large write. */
 const RESERVE_BYTES_MIN = 8 * 1024 * 1024;
 
-/**
- * Options of one node. Addresses are `host:port`, already resolved and checked. {@link NODE_OPTIONS}
- * describes the limits.
- */
+/** Options of one node. Addresses are `host:port`, already resolved and checked. */
 export interface NodeOptions extends Partially<NodeLimits>, DeprecatedNodeOptions {
   /** The number given as `--id`: a positive safe integer, unique in the cluster. */
   readonly label: number;
