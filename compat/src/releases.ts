@@ -15,6 +15,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.4.0", commit: "2888ce32" },
   { version: "0.5.0", commit: "70c57098" },
   { version: "0.6.0", commit: "7e3a5dc4" },
+  { version: "0.7.0", commit: "a29fe2c0" },
 ];
 
 /** This checkout. */
