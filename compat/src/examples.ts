@@ -19,7 +19,9 @@ const RUN_LIMIT_MS = 60_000;
 
 /** The names of a release's examples, without their endings. */
 export function examplesOf(version: string): readonly string[] {
-  return readdirSync(join(fixturesOf(version), "examples")).map((file) => file.slice(0, -3));
+  return readdirSync(join(fixturesOf(version), "examples"))
+    .filter((file) => !file.startsWith("."))
+    .map((file) => file.slice(0, -3));
 }
 
 export class ExampleProject {

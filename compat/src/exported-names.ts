@@ -43,6 +43,7 @@ export function exportedNames(root: string): Offer {
 function entryPoints(root: string): ReadonlyMap<string, string> {
   const entries = new Map<string, string>();
   for (const name of readdirSync(join(root, "packages"))) {
+    if (name.startsWith(".")) continue;
     const folder = join(root, "packages", name);
     const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as Manifest;
     for (const [path, { types }] of Object.entries(manifest.exports ?? {})) {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { SCENARIOS } from "./scenario/folder.ts";
+import { SCENARIOS, scenarioNames } from "./scenario/folder.ts";
 import { play } from "./scenario/play.ts";
 
-for (const name of readdirSync(SCENARIOS)) {
+for (const name of scenarioNames()) {
   test(`scenarios/${name} tells what happens`, () => {
     const told = readFileSync(new URL(name, SCENARIOS), "utf8");
     assert.equal(
