@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import {
   ask,
   clusterView,
@@ -31,26 +32,30 @@ for (const { version } of RELEASES) {
     // packages/node/test/old-directory.test.ts has the directory of 0.1.0.
     if (version === "0.1.0") continue;
 
-    test(`a directory that ${version} wrote with ${engine} opens whole, and goes on`, async (t) => {
-      const { folder, sample } = await unpack(t, archive);
-      await withSample(sample, join(folder, "data"), async (cluster) => {
-        const node = cluster.node(1);
-        await eventually("the state level has risen", async () => {
-          assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
+    test(
+      `a directory that ${version} wrote with ${engine} opens whole, and goes on`,
+      needs(engine),
+      async (t) => {
+        const { folder, sample } = await unpack(t, archive);
+        await withSample(sample, join(folder, "data"), async (cluster) => {
+          const node = cluster.node(1);
+          await eventually("the state level has risen", async () => {
+            assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
+          });
+          await assertAnswers(node, sample, Object.keys(sample.answers));
+          assert.equal(
+            await caucus(cluster, "export"),
+            readFileSync(join(folder, "export.ndjson"), "utf8"),
+          );
+          const { answer, json, path } = sample.sessionWrite;
+          assertWithin(answer, await answerOf(node, path, json), "the repeated write");
+          await assertRulesHold(node, sample);
+          await assertSessionAndPasswordHold(node, sample);
+          await assertAclsAndImportHold(node, sample);
+          await assertOperationsGoOn(cluster, sample, folder);
         });
-        await assertAnswers(node, sample, Object.keys(sample.answers));
-        assert.equal(
-          await caucus(cluster, "export"),
-          readFileSync(join(folder, "export.ndjson"), "utf8"),
-        );
-        const { answer, json, path } = sample.sessionWrite;
-        assertWithin(answer, await answerOf(node, path, json), "the repeated write");
-        await assertRulesHold(node, sample);
-        await assertSessionAndPasswordHold(node, sample);
-        await assertAclsAndImportHold(node, sample);
-        await assertOperationsGoOn(cluster, sample, folder);
-      });
-    });
+      },
+    );
 
     test(`a backup that ${version} made from ${engine} is restored whole`, async (t) => {
       const { folder, sample } = await unpack(t, archive);

@@ -1,11 +1,12 @@
 /** Commands, the client, JWTs and the audit log against one node. The last test searches what all have left. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync, renameSync, statSync, symlinkSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { CAUCUS_BIN, commandLine, waitersAre } from "@caucus/cli/internal";
 import { authorityPin, createSecret, parseInvitation } from "@caucus/security";
 import { certificateFor, JwtIssuer, requestHttps } from "@caucus/security/testing";
@@ -231,26 +232,28 @@ test("the audit log names who wrote, read and was refused which key", async () =
   await lineWith({ action: "secrets.use", mode: "required" });
 });
 
-test("H141: while the audit log's disk is full, administration gets 503 and keys are served", {
-  skip: !existsSync("/dev/full") && "needs /dev/full",
-}, async () => {
-  // An empty queue, so that no new file appears between the next two steps.
-  await lineWith({ revision: (await root.write("a/5", "")).revision });
-  renameSync(file("audit"), file("aside"));
-  symlinkSync("/dev/full", file("audit"));
-  const put = { ...node.tls, method: "PUT", json: {} };
-  const refused = await requestHttps(`${endpoint}/api/auth/roles/unseen`, put);
-  assert.match(`${refused.status} ${refused.text}`, /^503 .*--audit-required/);
-  const { revision } = await root.write("a/5", "");
-  assert.match(await textAt("/readyz"), /audit log can't be written/);
-  assert.match(
-    await textAt("/metrics?format=prometheus"),
-    /^caucus_audit_write_failures_total [1-9]/m,
-  );
-  renameSync(file("aside"), file("audit"));
-  assert.doesNotMatch(await asRoot("auth role list"), /unseen/);
-  await lineWith({ revision });
-});
+test(
+  "H141: while the audit log's disk is full, administration gets 503 and keys are served",
+  needs("/dev/full"),
+  async () => {
+    // An empty queue, so that no new file appears between the next two steps.
+    await lineWith({ revision: (await root.write("a/5", "")).revision });
+    renameSync(file("audit"), file("aside"));
+    symlinkSync("/dev/full", file("audit"));
+    const put = { ...node.tls, method: "PUT", json: {} };
+    const refused = await requestHttps(`${endpoint}/api/auth/roles/unseen`, put);
+    assert.match(`${refused.status} ${refused.text}`, /^503 .*--audit-required/);
+    const { revision } = await root.write("a/5", "");
+    assert.match(await textAt("/readyz"), /audit log can't be written/);
+    assert.match(
+      await textAt("/metrics?format=prometheus"),
+      /^caucus_audit_write_failures_total [1-9]/m,
+    );
+    renameSync(file("aside"), file("audit"));
+    assert.doesNotMatch(await asRoot("auth role list"), /unseen/);
+    await lineWith({ revision });
+  },
+);
 
 test("H142: the head is stored at the stop, so lines that are cut off then are found", async () => {
   const verify = `audit verify ${file("audit")} --secret-file ${cluster.secretFile}`;

@@ -4,6 +4,7 @@ import { type ClientRequest, request } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import type { Endpoint } from "@caucus/cli/testing";
 import { startSecured } from "../consul/acl/secured-cluster.ts";
 import { ConsulApi } from "../consul/consul-api.ts";
@@ -26,9 +27,7 @@ function crowdAt({ apiAddress, tls }: Endpoint, path: string, body?: string) {
   return { open, [Symbol.dispose]: () => void [...open].map((sent) => sent.destroy()) };
 }
 
-const skip = process.platform !== "linux" && "only Linux has further addresses on loopback";
-
-test("H104: callers without a credential keep no user out", { skip }, async (t) => {
+test("H104: callers without a credential keep no user out", needs("127.0.0.2"), async (t) => {
   const [etcd, health] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [
     string,
     string,

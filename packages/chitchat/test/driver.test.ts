@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng, silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import type { SocketAddress } from "../src/core/socket-address.ts";
 import { type Chitchat, createChitchat } from "../src/driver/chitchat.ts";
 import type { DatagramTransport, GossipTimers } from "../src/driver/ports.ts";
@@ -54,8 +55,11 @@ for (const [name, value, allowed] of badOptions) {
   });
 }
 
-for (const host of ["127.0.0.1", "[::1]"]) {
-  test(`two nodes over UDP on ${host} find each other, share keys, and part`, async () => {
+for (const [host, needed] of [
+  ["127.0.0.1", {}],
+  ["[::1]", needs("IPv6")],
+] as const) {
+  test(`two nodes over UDP on ${host} find each other, share keys, and part`, needed, async () => {
     const options = { gossipIntervalMs: 20, initialIntervalMs: 100, listenAddress: `${host}:0` };
     const a = await createChitchat({ nodeId: "a", ...options });
     const seed = `${host}:${a.listenAddress.port}`;

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:dgram";
-import { test } from "node:test";
+import { describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createSeededRng, silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import type { SocketAddress } from "../src/core/socket-address.ts";
 import { UdpTransport } from "../src/driver/udp-transport.ts";
 import { testDatagramTransport } from "../testing/datagram-conformance.ts";
@@ -12,12 +13,12 @@ import { VirtualTime } from "../testing/virtual-time.ts";
 
 const turn = (): Promise<void> => sleep(5);
 
-for (const [name, host] of [
-  ["UDP over IPv4", "127.0.0.1"],
-  ["UDP over IPv6", "::1"],
-] as const) {
+function testUdp(name: string, host: string): void {
   testDatagramTransport({ name, host, create: () => new UdpTransport(), settle: turn });
 }
+
+testUdp("UDP over IPv4", "127.0.0.1");
+describe("with IPv6", needs("IPv6"), () => testUdp("UDP over IPv6", "::1"));
 
 {
   const time = new VirtualTime();
@@ -30,28 +31,32 @@ for (const [name, host] of [
   });
 }
 
-test("UDP on [::] reaches IPv4 hosts and answers to the address they came from", async () => {
-  const transport = new UdpTransport();
-  const arrived: { text: string; from: SocketAddress }[] = [];
-  const record = (datagram: Uint8Array, from: SocketAddress): void => {
-    arrived.push({ text: Buffer.from(datagram).toString(), from });
-  };
-  const wide = await transport.open({ host: "::", port: 0 }, record);
-  const narrow = await transport.open({ host: "127.0.0.1", port: 0 }, record);
-  try {
-    narrow.send(Buffer.from("ping"), { host: "127.0.0.1", port: wide.localAddress.port });
-    for (let tries = 0; tries < 200 && arrived.length === 0; tries++) await turn();
-    assert.equal(arrived[0]?.text, "ping");
-    wide.send(Buffer.from("pong"), arrived[0]?.from as SocketAddress);
-    wide.send(Buffer.from("plain"), narrow.localAddress);
-    for (let tries = 0; tries < 200 && arrived.length < 3; tries++) await turn();
-    const texts = new Set(arrived.map(({ text }) => text));
-    assert.deepEqual(texts, new Set(["ping", "plain", "pong"]));
-  } finally {
-    await wide.close();
-    await narrow.close();
-  }
-});
+test(
+  "UDP on [::] reaches IPv4 hosts and answers to the address they came from",
+  needs("IPv6"),
+  async () => {
+    const transport = new UdpTransport();
+    const arrived: { text: string; from: SocketAddress }[] = [];
+    const record = (datagram: Uint8Array, from: SocketAddress): void => {
+      arrived.push({ text: Buffer.from(datagram).toString(), from });
+    };
+    const wide = await transport.open({ host: "::", port: 0 }, record);
+    const narrow = await transport.open({ host: "127.0.0.1", port: 0 }, record);
+    try {
+      narrow.send(Buffer.from("ping"), { host: "127.0.0.1", port: wide.localAddress.port });
+      for (let tries = 0; tries < 200 && arrived.length === 0; tries++) await turn();
+      assert.equal(arrived[0]?.text, "ping");
+      wide.send(Buffer.from("pong"), arrived[0]?.from as SocketAddress);
+      wide.send(Buffer.from("plain"), narrow.localAddress);
+      for (let tries = 0; tries < 200 && arrived.length < 3; tries++) await turn();
+      const texts = new Set(arrived.map(({ text }) => text));
+      assert.deepEqual(texts, new Set(["ping", "plain", "pong"]));
+    } finally {
+      await wide.close();
+      await narrow.close();
+    }
+  },
+);
 
 test("UDP asks for a send buffer that holds the largest datagram, which macOS does not give unasked", async (t) => {
   const binding = t.mock.method(Socket.prototype, "bind");

@@ -1,7 +1,6 @@
 /** The commands for history, transactions, leases, sessions and locks, and their completion. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { needs } from "@caucus/base/testing/internal";
@@ -108,9 +107,7 @@ test("a watch ends quietly when its pipe closes", () =>
     assert.deepEqual([watch.end?.code, watch.output().err], [0, ""]);
   }));
 
-test("output that does not fit on its disk is a failure", {
-  skip: !existsSync("/dev/full") && "needs /dev/full",
-}, () => {
+test("output that does not fit on its disk is a failure", needs("/dev/full"), () => {
   const argv = ["-c", '"$0" "$1" --version >/dev/full', process.execPath, CAUCUS_BIN];
   assert.equal(spawnSync("sh", argv).status, 10);
 });

@@ -5,14 +5,15 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { CAUCUS_BIN, type CaucusProcess, startProgram } from "../testing/caucus-process.ts";
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
 const UNSHARE = ["--map-root-user", "--pid", "--kill-child", "--mount-proc"];
 const OPTIONS = {
   skip:
-    spawnSync("unshare", [...UNSHARE, "true"]).status !== 0 &&
-    "needs unshare, and the right to use it",
+    needs("Linux", "/proc", "unshare").skip ||
+    (spawnSync("unshare", [...UNSHARE, "true"]).status !== 0 && "unshare is not permitted here"),
 };
 
 function startFirst(...argv: readonly string[]): CaucusProcess {

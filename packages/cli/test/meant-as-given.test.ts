@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
+import { needs } from "@caucus/base/testing/internal";
 import { parseValue, withSubcommands } from "@caucus/cli-base/internal";
 import { COMMANDS, loadAll } from "../src/commands.ts";
 import { CAUCUS_BIN } from "../testing/caucus-process.ts";
@@ -59,31 +60,28 @@ test("a value that is missing or looks like an option replaces nothing", () =>
     assert.match(await run("backup file\r"), /^2 .*line ends of Windows/);
   }));
 
-test(
-  "a shell's loop and its bytes that are not UTF-8 are noticed",
-  { skip: process.platform !== "linux" },
-  (t) =>
-    withClient(async (client, endpoint) => {
-      const script = `caucus() { "${process.execPath}" "${CAUCUS_BIN}" "$@" 2>&1; echo "exit $?"; }
+test("a shell's loop and its bytes that are not UTF-8 are noticed", needs("/proc"), (t) =>
+  withClient(async (client, endpoint) => {
+    const script = `caucus() { "${process.execPath}" "${CAUCUS_BIN}" "$@" 2>&1; echo "exit $?"; }
       printf 'a\\nb\\n' > list; caucus kv put whole < list
       while read name; do caucus kv put $name $UNSET; done < list
       caucus kv put latin "$(printf 'B\\374ro')"
       CAUCUS_LOCK="$(printf '\\374')" caucus kv put latin 1
       caucus kv put real "\uFFFD"`;
-      const env = { CAUCUS_ENDPOINT: endpoint };
-      const { stdout } = await promisify(execFile)("/bin/sh", ["-c", script], {
-        cwd: scratch(t),
-        env,
-      });
-      assert.match(
-        stdout,
-        /exit 0.*rest of a file.*exit 2.*argument 4 is not UTF-8.*exit 2.*CAUCUS_LOCK must be UTF-8.*exit 2.*exit 0/s,
-      );
-      assert.deepEqual(
-        (await client.list("")).entries.map(({ key }) => key),
-        ["real", "whole"],
-      );
-    }),
+    const env = { CAUCUS_ENDPOINT: endpoint };
+    const { stdout } = await promisify(execFile)("/bin/sh", ["-c", script], {
+      cwd: scratch(t),
+      env,
+    });
+    assert.match(
+      stdout,
+      /exit 0.*rest of a file.*exit 2.*argument 4 is not UTF-8.*exit 2.*CAUCUS_LOCK must be UTF-8.*exit 2.*exit 0/s,
+    );
+    assert.deepEqual(
+      (await client.list("")).entries.map(({ key }) => key),
+      ["real", "whole"],
+    );
+  }),
 );
 
 test("no path or name of any command takes a control character", async () => {

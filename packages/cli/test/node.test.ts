@@ -108,9 +108,7 @@ describe("caucus node and its terminal", { concurrency: false }, () => {
     assert.match(node.output().out, /"reason":"SIGTERM"/);
   });
 
-  const skip =
-    process.platform === "linux" ? needs("script").skip : "needs script(1) of util-linux";
-  it("stops when its terminal is closed", { skip }, async () => {
+  it("stops when its terminal is closed", needs("Linux", "script"), async () => {
     const argv = [process.execPath, CAUCUS_BIN, ...(await agent())];
     const line = `echo "pid $$"; exec ${argv.map((word) => `'${word}'`).join(" ")}`;
     await using terminal = startProgram("script", ["-qec", line, "/dev/null"]);

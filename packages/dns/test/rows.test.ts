@@ -7,6 +7,7 @@ import { connect } from "node:net";
 import { after, before, test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { newCheck, newRegistration, type Registry } from "@caucus/registry";
 import { SmallWorld } from "@caucus/registry/testing";
 import { type DecodedPacket, decode, encode, type RecordType } from "dns-packet";
@@ -318,25 +319,29 @@ test("the datacenter can have another name", async (t) => {
   assert.equal(await ask("slow.service.dc1.consul", "A", west), "NXDOMAIN, SOA");
 });
 
-test("a wildcard address answers from the address that was asked, also from one that comes later", async (t) => {
-  const addresses = ["127.0.0.1", "127.0.0.2"];
-  const interfaces = () => ({ lo: addresses.map((address) => ({ address, family: "IPv4" })) });
-  const udp = new UdpSockets((bytes) => bytes, interfaces as never);
-  const [port = 0] = await freePorts(1);
-  await udp.listen("0.0.0.0", port, silentLogger);
-  const client = createSocket("udp4");
-  t.after(() => udp.close().then(() => void client.close()));
-  const sources = new Set<string>();
-  client.on("message", (bytes, { address }) => sources.add(`${bytes} from ${address}`));
-  addresses.push("127.0.0.3");
-  await eventually("each address answers", () => {
-    for (const address of addresses) client.send(address, port, address);
-    assert.deepEqual(
-      [...sources].sort(),
-      addresses.map((each) => `${each} from ${each}`),
-    );
-  });
-});
+test(
+  "a wildcard address answers from the address that was asked, also from one that comes later",
+  needs("127.0.0.2"),
+  async (t) => {
+    const addresses = ["127.0.0.1", "127.0.0.2"];
+    const interfaces = () => ({ lo: addresses.map((address) => ({ address, family: "IPv4" })) });
+    const udp = new UdpSockets((bytes) => bytes, interfaces as never);
+    const [port = 0] = await freePorts(1);
+    await udp.listen("0.0.0.0", port, silentLogger);
+    const client = createSocket("udp4");
+    t.after(() => udp.close().then(() => void client.close()));
+    const sources = new Set<string>();
+    client.on("message", (bytes, { address }) => sources.add(`${bytes} from ${address}`));
+    addresses.push("127.0.0.3");
+    await eventually("each address answers", () => {
+      for (const address of addresses) client.send(address, port, address);
+      assert.deepEqual(
+        [...sources].sort(),
+        addresses.map((each) => `${each} from ${each}`),
+      );
+    });
+  },
+);
 
 test("V15: many clients together get every instance", () => {
   const [asked, seen] = [query("many.service.consul", "SRV"), new Set<string>()];

@@ -7,6 +7,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
 import { crc32, encodeUtf8 } from "@caucus/base";
+import { needs } from "@caucus/base/testing/internal";
 import {
   backupPages,
   type Command,
@@ -122,36 +123,40 @@ const CASES = [
 ] as const;
 
 for (const [engine, command] of CASES) {
-  test(`N160 K116 S18: ${command.kind} on ${engine} is atomic to readers, snapshots and a restart`, async (t) => {
-    const [before, after] = await expected(command);
-    const directory = await mkdtemp(join(tmpdir(), "caucus-long-"));
-    let storage = await openStorage({ directory, engine, label: 1 });
-    t.after(() => storage.close().then(() => rm(directory, { recursive: true })));
-    await fill(storage.stateStore);
-    const stopped = new KvStateMachine(storage.stateStore, TURNS);
-    for (let turn = 0; turn < 50; turn++) stopped.apply([entryOf(stopped, command)]);
-    assert.ok(stopped.isWorking());
-    await flush(storage);
-    await storage.close();
+  test(
+    `N160 K116 S18: ${command.kind} on ${engine} is atomic to readers, snapshots and a restart`,
+    needs(engine),
+    async (t) => {
+      const [before, after] = await expected(command);
+      const directory = await mkdtemp(join(tmpdir(), "caucus-long-"));
+      let storage = await openStorage({ directory, engine, label: 1 });
+      t.after(() => storage.close().then(() => rm(directory, { recursive: true })));
+      await fill(storage.stateStore);
+      const stopped = new KvStateMachine(storage.stateStore, TURNS);
+      for (let turn = 0; turn < 50; turn++) stopped.apply([entryOf(stopped, command)]);
+      assert.ok(stopped.isWorking());
+      await flush(storage);
+      await storage.close();
 
-    storage = await openStorage({ directory, engine, label: 1 });
-    const store = storage.stateStore;
-    assert.equal(digestOf(store), before);
-    const first = store.snapshot();
-    let latest = store.snapshot();
-    const result = await apply(new KvStateMachine(store, TURNS), command, (turn) => {
-      assert.ok(getRecord(store, keyAt(0)) && getRecord(store, keyAt(KEYS - 1)));
-      if (turn % 40 !== 0) return;
-      latest.close();
-      latest = store.snapshot();
-    });
-    assert.notEqual(result.kind, "refused");
-    assert.equal(getRecord(store, keyAt(0)), undefined);
-    assert.deepEqual(listRecords(store, { ...RANGE, limit: 1 }).entries, []);
-    assert.equal(digestOf(store), after, "while the database lacks the write");
-    await flush(storage);
-    assert.deepEqual([store, first, latest].map(digestOf), [after, before, before]);
-  });
+      storage = await openStorage({ directory, engine, label: 1 });
+      const store = storage.stateStore;
+      assert.equal(digestOf(store), before);
+      const first = store.snapshot();
+      let latest = store.snapshot();
+      const result = await apply(new KvStateMachine(store, TURNS), command, (turn) => {
+        assert.ok(getRecord(store, keyAt(0)) && getRecord(store, keyAt(KEYS - 1)));
+        if (turn % 40 !== 0) return;
+        latest.close();
+        latest = store.snapshot();
+      });
+      assert.notEqual(result.kind, "refused");
+      assert.equal(getRecord(store, keyAt(0)), undefined);
+      assert.deepEqual(listRecords(store, { ...RANGE, limit: 1 }).entries, []);
+      assert.equal(digestOf(store), after, "while the database lacks the write");
+      await flush(storage);
+      assert.deepEqual([store, first, latest].map(digestOf), [after, before, before]);
+    },
+  );
 }
 
 /** All that clients, backups and other members can learn of a state. */
@@ -185,31 +190,35 @@ for (const [engine, command] of [
   ...CASES,
   ["lmdb", { kind: "consul-txn", operations: [DELETE_TREE] }],
 ] as const) {
-  test(`K139: nobody sees the history that ${command.kind} writes ahead on ${engine}, and a restart completes it`, async (t) => {
-    const plain = openMemoryStorage({ label: 1 }).stateStore;
-    await fill(plain, 11, 3_000);
-    const [before, seen] = [digestOf(plain), seenIn(plain)];
-    await apply(new KvStateMachine(plain, { onWritten() {} }), command);
-    const directory = await mkdtemp(join(tmpdir(), "caucus-long-"));
-    let storage = await openStorage({ directory, engine, label: 1 });
-    t.after(() => storage.close().then(() => rm(directory, { recursive: true })));
-    await fill(storage.stateStore, 11, 3_000);
-    const stopped = new KvStateMachine(storage.stateStore, TURNS);
-    const write = t.mock.method(storage.stateStore, "write");
-    while (write.mock.callCount() < 2)
-      assert.deepEqual(stopped.apply([entryOf(stopped, command)]), []);
-    await flush(storage);
-    await storage.close();
-    storage = await openStorage({ directory, engine, label: 1 });
-    assert.notEqual(digestOf(storage.stateStore), before);
-    assert.deepEqual(seenIn(storage.stateStore), seen);
-    const machine = new KvStateMachine(storage.stateStore, TURNS);
-    await apply(machine, command);
-    assert.ok(machine.durableIndex() < machine.appliedIndex);
-    await flush(storage);
-    assert.equal(machine.durableIndex(), machine.appliedIndex);
-    assert.equal(digestOf(storage.stateStore), digestOf(plain));
-  });
+  test(
+    `K139: nobody sees the history that ${command.kind} writes ahead on ${engine}, and a restart completes it`,
+    needs(engine),
+    async (t) => {
+      const plain = openMemoryStorage({ label: 1 }).stateStore;
+      await fill(plain, 11, 3_000);
+      const [before, seen] = [digestOf(plain), seenIn(plain)];
+      await apply(new KvStateMachine(plain, { onWritten() {} }), command);
+      const directory = await mkdtemp(join(tmpdir(), "caucus-long-"));
+      let storage = await openStorage({ directory, engine, label: 1 });
+      t.after(() => storage.close().then(() => rm(directory, { recursive: true })));
+      await fill(storage.stateStore, 11, 3_000);
+      const stopped = new KvStateMachine(storage.stateStore, TURNS);
+      const write = t.mock.method(storage.stateStore, "write");
+      while (write.mock.callCount() < 2)
+        assert.deepEqual(stopped.apply([entryOf(stopped, command)]), []);
+      await flush(storage);
+      await storage.close();
+      storage = await openStorage({ directory, engine, label: 1 });
+      assert.notEqual(digestOf(storage.stateStore), before);
+      assert.deepEqual(seenIn(storage.stateStore), seen);
+      const machine = new KvStateMachine(storage.stateStore, TURNS);
+      await apply(machine, command);
+      assert.ok(machine.durableIndex() < machine.appliedIndex);
+      await flush(storage);
+      assert.equal(machine.durableIndex(), machine.appliedIndex);
+      assert.equal(digestOf(storage.stateStore), digestOf(plain));
+    },
+  );
 }
 
 /** Offers all commands at once, and returns the number of entries in each batch. */

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { type Logger, silentLogger } from "@caucus/base";
+import { needs } from "@caucus/base/testing/internal";
 import {
   currentRevision,
   encodeEnvelope,
@@ -40,7 +41,7 @@ async function writeOldKey(node: TestNode, key: Uint8Array): Promise<void> {
 
 describe("S17: long keys", CONCURRENTLY, () => {
   for (const engine of ["rocksdb", "lmdb"] as const) {
-    it(`${engine} holds the longest ones with their history`, async () => {
+    it(`${engine} holds the longest ones with their history`, needs(engine), async () => {
       const keys = ["k".repeat(KEY_BYTES_MAX), "\0".repeat(KEY_BYTES_MAX / 2)];
       const writes = keys.flatMap((key) =>
         ["a", "b".repeat(100_000), "c"].map((value) => ({ key, value })),

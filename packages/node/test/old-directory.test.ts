@@ -55,14 +55,15 @@ test("N57: a data directory of Caucus 0.1.0 opens and goes on, and its state lev
 
 test("a node that can't read its data directory lets go of it", async () => {
   const directory = await mkdtemp(join(tmpdir(), "caucus-newer-"));
-  const open = (): ReturnType<typeof openStorage> => openStorage({ directory, label: 1 });
+  const open = (): ReturnType<typeof openStorage> =>
+    openStorage({ directory, engine: "lmdb", label: 1 });
   try {
     const storage = await open();
     await storage.identity.changePromise(() => '{"format":99}');
     await storage.close();
     const starting = startNode({
       label: 1,
-      storage: "rocksdb",
+      storage: "lmdb",
       dataDirectory: directory,
       rpcAddress: "127.0.0.1:1",
       apiAddress: "127.0.0.1:1",

@@ -7,6 +7,7 @@ import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { createSeededRng, latin1, nextInteger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { HistoryHash, readAppliedPosition } from "@caucus/kv";
 import { type OpenedStorage, openStorage } from "@caucus/storage";
 import type { SinkState } from "../src/api/key-watch.ts";
@@ -128,58 +129,70 @@ for (const engine of ["rocksdb", "lmdb"] as const) {
     }
   };
 
-  test(`N220, N221: on ${engine}, readers answer as the main thread does, through writes, compactions, installs and a restart`, (t) =>
-    withScenes(t, [1, 2], async (scene) => {
-      const { below, data } = scene;
-      scene.put(KEYS / 2);
-      for (let round = 1; round <= 40; round++) {
-        const disturb = async () => {
-          for (let left = 3; left > 0; left--, await nextTurn()) void scene.change();
-          if (round % 15 === 0) await install(scene);
-          if (below(6) > 0) return;
-          data.apply({ kind: "compact", revision: data.revision - below(2) });
-          data.apply({ kind: "sweep-history" });
+  test(
+    `N220, N221: on ${engine}, readers answer as the main thread does, through writes, compactions, installs and a restart`,
+    needs(engine),
+    (t) =>
+      withScenes(t, [1, 2], async (scene) => {
+        const { below, data } = scene;
+        scene.put(KEYS / 2);
+        for (let round = 1; round <= 40; round++) {
+          const disturb = async () => {
+            for (let left = 3; left > 0; left--, await nextTurn()) void scene.change();
+            if (round % 15 === 0) await install(scene);
+            if (below(6) > 0) return;
+            data.apply({ kind: "compact", revision: data.revision - below(2) });
+            data.apply({ kind: "sweep-history" });
+          };
+          await Promise.all([compareReads(scene), disturb()]);
+        }
+        assert.ok((await scene.moved()) > 30);
+      }),
+  );
+
+  test(
+    `S42: on ${engine}, a count of a state that is half dropped leaves nothing for later counts`,
+    needs(engine),
+    (t) =>
+      withScenes(t, [4], async (scene) => {
+        const { data, readers, state, storage } = scene;
+        scene.put(KEYS);
+        const { revision } = data;
+        const count = async () => {
+          await eventually("the database has all", () => storage.readers?.catchUp() ?? false);
+          const query = { range: EVERYTHING, revision, history: 1 };
+          return (await readers.onThread([COUNT_KEYS], query, { state, revision, check }))?.result;
         };
-        await Promise.all([compareReads(scene), disturb()]);
-      }
-      assert.ok((await scene.moved()) > 30);
-    }));
+        // A reader that is late for an installation sees this: keys are gone, and the counters are not.
+        await install(scene, async () => {
+          const all = state.scan({ ...EVERYTHING, limit: 1e6 });
+          const rows = all.filter(({ key }) => /^k\/\d+$/.test(latin1(key.subarray(1))));
+          state.write(rows.slice(0, 50).map(({ key }) => ({ key, value: undefined })));
+          assert.equal(await count(), KEYS - 50);
+        });
+        assert.equal(await count(), KEYS);
+      }),
+  );
 
-  test(`S42: on ${engine}, a count of a state that is half dropped leaves nothing for later counts`, (t) =>
-    withScenes(t, [4], async (scene) => {
-      const { data, readers, state, storage } = scene;
-      scene.put(KEYS);
-      const { revision } = data;
-      const count = async () => {
-        await eventually("the database has all", () => storage.readers?.catchUp() ?? false);
-        const query = { range: EVERYTHING, revision, history: 1 };
-        return (await readers.onThread([COUNT_KEYS], query, { state, revision, check }))?.result;
-      };
-      // A reader that is late for an installation sees this: keys are gone, and the counters are not.
-      await install(scene, async () => {
-        const all = state.scan({ ...EVERYTHING, limit: 1e6 });
-        const rows = all.filter(({ key }) => /^k\/\d+$/.test(latin1(key.subarray(1))));
-        state.write(rows.slice(0, 50).map(({ key }) => ({ key, value: undefined })));
-        assert.equal(await count(), KEYS - 50);
-      });
-      assert.equal(await count(), KEYS);
-    }));
-
-  test(`N222: on ${engine}, a long replay tells the same with a reader thread, also around a large revision`, (t) =>
-    withScenes(t, [3], async (scene) => {
-      const value = new Uint8Array(600_000);
-      const operations = [98, 99].map((at) => ({ kind: "put" as const, key: keyOf(at), value }));
-      for (let round = 0; round < 200; round++) {
-        if (round === 100) scene.data.apply({ kind: "batch", operations });
-        scene.change();
-      }
-      scene.put(100);
-      await eventually("the database has all", () => scene.storage.readers?.catchUp() ?? false);
-      for (const previous of [false, true])
-        assert.deepEqual(
-          await replay(scene, previous, scene.readers),
-          await replay(scene, previous),
-        );
-      assert.ok((await scene.moved()) > 4);
-    }));
+  test(
+    `N222: on ${engine}, a long replay tells the same with a reader thread, also around a large revision`,
+    needs(engine),
+    (t) =>
+      withScenes(t, [3], async (scene) => {
+        const value = new Uint8Array(600_000);
+        const operations = [98, 99].map((at) => ({ kind: "put" as const, key: keyOf(at), value }));
+        for (let round = 0; round < 200; round++) {
+          if (round === 100) scene.data.apply({ kind: "batch", operations });
+          scene.change();
+        }
+        scene.put(100);
+        await eventually("the database has all", () => scene.storage.readers?.catchUp() ?? false);
+        for (const previous of [false, true])
+          assert.deepEqual(
+            await replay(scene, previous, scene.readers),
+            await replay(scene, previous),
+          );
+        assert.ok((await scene.moved()) > 4);
+      }),
+  );
 }

@@ -10,6 +10,7 @@ import {
 } from "node:net";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import type { Check } from "@caucus/kv/registry";
 import { addressRule } from "../src/core/address-rule.ts";
 import { newCheck } from "../src/index.ts";
@@ -238,10 +239,9 @@ test("a redirect to a path in UTF-8 is followed to that path", async (t) => {
   assert.equal(await run("http", url, { followsRedirects: true }), "passing HTTP 200 OK: /%C3%A9");
 });
 
-test("localhost is also ::1", async (t) => {
+test("localhost is also ::1", needs("IPv6"), async (t) => {
   const server = createTcpServer((socket) => socket.destroy());
-  const listens = await once(server.listen(0, "::1"), "listening").catch(() => undefined);
-  if (listens === undefined) return t.skip("this machine has no IPv6");
+  await once(server.listen(0, "::1"), "listening");
   t.after(() => server.close());
   const target = `localhost:${(server.address() as AddressInfo).port}`;
   const probe = probeOf({ networks: ["127.0.0.1", "::1"] });

@@ -1,6 +1,5 @@
 import { cp, mkdir, symlink } from "node:fs/promises";
-import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { EngineName } from "@caucus/storage";
 
@@ -22,14 +21,11 @@ export async function copyBuild(
   const filter = (path: string): boolean => path !== join(dist, "bundle");
   await cp(dist, join(storage, "dist"), { recursive: true, filter });
   await cp(join(dist, "..", "package.json"), join(storage, "package.json"));
-  const resolved = createRequire(import.meta.url).resolve("@nxtedition/rocksdb/package.json");
+  const modules = join(dist, "../../../node_modules");
   const scopes = ["@caucus", ...engines.map((name) => (name === "lmdb" ? name : "@nxtedition"))];
   await mkdir(join(target, "node_modules"));
   for (const scope of scopes) {
-    await symlink(
-      join(dirname(dirname(dirname(resolved))), scope),
-      join(target, "node_modules", scope),
-    );
+    await symlink(join(modules, scope), join(target, "node_modules", scope));
   }
   return {
     writerProgram: join(storage, "dist", "test", "writer-program.js"),

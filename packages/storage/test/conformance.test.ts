@@ -1,21 +1,34 @@
+import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { describe, test } from "node:test";
+import { needs } from "@caucus/base/testing/internal";
 import { testStateStore } from "@caucus/kv/testing";
 import { testLogStore } from "@caucus/raft/testing";
 import { openStorage, type StorageOptions } from "@caucus/storage";
 import { ENGINES, logStoreHarness, type StorageUnderTest, stateStoreHarness } from "./harness.ts";
 
 // S2-07: log and state are both in one database.
-testLogStore("rocksdb", async () => logStoreHarness(await openNew({ engine: "rocksdb" })));
 for (const engine of ENGINES) {
-  testStateStore(engine, async () => stateStoreHarness(await openNew({ engine })));
-  // Without a cache, every entry that the database has is read from the database.
-  testLogStore(`${engine} without an entry cache`, async () =>
-    logStoreHarness(await openNew({ engine, entryCacheBytes: 0 })),
-  );
+  describe(`the stores on ${engine}`, needs(engine), () => {
+    if (engine === "rocksdb") {
+      testLogStore(engine, async () => logStoreHarness(await openNew({ engine })));
+    }
+    testStateStore(engine, async () => stateStoreHarness(await openNew({ engine })));
+    // Without a cache, every entry that the database has is read from the database.
+    testLogStore(`${engine} without an entry cache`, async () =>
+      logStoreHarness(await openNew({ engine, entryCacheBytes: 0 })),
+    );
+  });
 }
+
+test(
+  "the disk can be made to fail, so that the stores' test of S9 is not skipped",
+  needs("Linux", "prlimit"),
+  () => assert.ok(canLimitFiles),
+);
 
 async function openNew(options: Partial<StorageOptions>): Promise<StorageUnderTest> {
   return await open(await mkdtemp(join(tmpdir(), "caucus-storage-")), options);

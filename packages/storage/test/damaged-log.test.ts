@@ -3,6 +3,7 @@ import { open, readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
+import { needs } from "@caucus/base/testing/internal";
 import { discardStorage, openStorage } from "@caucus/storage";
 import { startProgram, temporaryDirectory, WRITER_PROGRAM } from "./child-process.ts";
 
@@ -19,27 +20,35 @@ const damages: Readonly<Record<string, (file: string) => Promise<void>>> = {
 };
 
 for (const [name, damage] of Object.entries(damages)) {
-  test(`S4: refuses to start when the newest write-ahead-log file was ${name}`, async () => {
-    const directory = await temporaryDirectory();
-    try {
-      await writeAndKill(directory.path);
-      await damage(await newestLogFile(join(directory.path, "db")));
-      // Try twice, because the first attempt must not repair the database that it refuses.
-      for (let attempt = 0; attempt < 2; attempt++) {
-        const error = await refusal(directory.path);
-        assert.equal(error.code, "poisoned");
-        for (const part of [directory.path, join(directory.path, "db"), "rejoin --discard-data"]) {
-          assert.ok(error.message.includes(part), error.message);
+  test(
+    `S4: refuses to start when the newest write-ahead-log file was ${name}`,
+    needs("rocksdb"),
+    async () => {
+      const directory = await temporaryDirectory();
+      try {
+        await writeAndKill(directory.path);
+        await damage(await newestLogFile(join(directory.path, "db")));
+        // Try twice, because the first attempt must not repair the database that it refuses.
+        for (let attempt = 0; attempt < 2; attempt++) {
+          const error = await refusal(directory.path);
+          assert.equal(error.code, "poisoned");
+          for (const part of [
+            directory.path,
+            join(directory.path, "db"),
+            "rejoin --discard-data",
+          ]) {
+            assert.ok(error.message.includes(part), error.message);
+          }
         }
+        assert.deepEqual(await discardStorage(directory.path), { label: 1 });
+        const storage = await openStorage({ directory: directory.path, label: 1 });
+        assert.equal(storage.logStore.opened.lastIndex, 0);
+        await storage.close();
+      } finally {
+        await directory.remove();
       }
-      assert.deepEqual(await discardStorage(directory.path), { label: 1 });
-      const storage = await openStorage({ directory: directory.path, label: 1 });
-      assert.equal(storage.logStore.opened.lastIndex, 0);
-      await storage.close();
-    } finally {
-      await directory.remove();
-    }
-  });
+    },
+  );
 }
 
 async function refusal(directory: string): Promise<CaucusError> {
@@ -54,7 +63,7 @@ async function refusal(directory: string): Promise<CaucusError> {
 }
 
 async function writeAndKill(directory: string): Promise<void> {
-  const program = startProgram(process.execPath, [WRITER_PROGRAM, directory]);
+  const program = startProgram(process.execPath, [WRITER_PROGRAM, directory, "rocksdb"]);
   try {
     let acked = 0;
     await program.line(({ kind }) => kind === "acked" && ++acked >= BATCHES_MIN);

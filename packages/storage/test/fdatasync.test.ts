@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { needs } from "@caucus/base/testing/internal";
 import type { EngineName } from "@caucus/storage";
 import { copyBuild } from "./build-copy.ts";
 import { startProgram, temporaryDirectory, WRITER_PROGRAM } from "./child-process.ts";
@@ -10,15 +11,14 @@ import { ENGINES } from "./harness.ts";
 
 const BATCHES = 40;
 
-/** Returns the reason why system calls can't be counted here, or undefined if they can. */
-function whyNoTrace(): string | undefined {
-  if (process.platform !== "linux") return "strace is a program of Linux";
-  const { error, status } = spawnSync("strace", ["-o", "/dev/null", "true"]);
-  if (error !== undefined) return "not installed: strace";
-  return status === 0 ? undefined : "strace is not permitted here";
+/** Returns the reason why system calls can't be counted here, or false if they can. */
+function whyNoTrace(engine: EngineName): string | false {
+  return (
+    needs("Linux", "strace", engine).skip ||
+    (spawnSync("strace", ["-o", "/dev/null", "true"]).status !== 0 &&
+      "strace is not permitted here")
+  );
 }
-
-const skip: string | false = whyNoTrace() ?? false;
 
 /** The calls that make a batch durable, in order, and how a build can be made to leave them out. */
 const FLUSHES = {
@@ -34,6 +34,7 @@ const FLUSHES = {
 } as const;
 
 for (const engine of ENGINES) {
+  const skip = whyNoTrace(engine);
   // SIGKILL does not affect the page cache, so kill.test.ts would pass even without any fsync.
   test(`S3, S5, S12: ${engine} fsyncs each batch before it is acknowledged, and not on the main thread`, {
     skip,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { needs } from "@caucus/base/testing/internal";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { checkHistory } from "@caucus/kv/testing/history-property";
 import { type OpenedStorage, openMemoryStorage } from "@caucus/storage";
@@ -20,6 +21,7 @@ test("K38: in memory, random commands leave the history of the model", () =>
   check(openMemoryStorage({ label: 1 })));
 
 for (const engine of ENGINES) {
-  test(`K38: on ${engine}, random commands leave the history of the model`, () =>
-    withStorage(engine, check));
+  test(`K38: on ${engine}, random commands leave the history of the model`, needs(engine), () =>
+    withStorage(engine, check),
+  );
 }

@@ -1,11 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { needs } from "@caucus/base/testing/internal";
 import { startProgram, temporaryDirectory, WRITER_PROGRAM } from "./child-process.ts";
 import { killRounds } from "./kill-rounds.ts";
 
-test("S3, S13: after each of 6 SIGKILLs every acknowledged write is there, and no state ahead of its log", async (t) => {
-  t.diagnostic(await killRounds("rocksdb", 6));
-});
+test(
+  "S3, S13: after each of 6 SIGKILLs every acknowledged write is there, and no state ahead of its log",
+  needs("rocksdb"),
+  async (t) => {
+    t.diagnostic(await killRounds("rocksdb", 6));
+  },
+);
 
 test("a program that closes its storage ends by itself", async () => {
   const directory = await temporaryDirectory();

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng, finishSteps, nextInteger } from "@caucus/base";
+import { needs } from "@caucus/base/testing/internal";
 import { ChangeMap, compareBytes, type StateChange } from "@caucus/kv";
 import { openMemoryStorage } from "@caucus/storage";
 import { DatabaseStateStore } from "../src/database/database-state-store.ts";
@@ -30,46 +31,53 @@ function setOf(changes: readonly StateChange[]): ChangeMap {
 }
 
 for (const engine of ["rocksdb", "lmdb"] as const) {
-  test(`S18 S19: on ${engine}, prepared deletions and later puts read like plain writes`, (t) =>
-    withStorage(engine, async (storage) => {
-      const store = storage.stateStore;
-      const model = openMemoryStorage({ label: 1 }).stateStore;
-      const rng = createSeededRng(1);
-      const draw = (below: number): number => nextInteger(rng, below);
-      // Half of the scans seem slow, so that the store remembers their ranges.
-      let nowMs = 0;
-      t.mock.method(performance, "now", () => {
-        nowMs += 5 * draw(2);
-        return nowMs;
-      });
-      const compare = (): void => {
-        for (let scans = 0; scans < 10; scans++) {
-          const to = draw(3) === 0 ? undefined : keyAt(draw(KEYS));
-          const range = { from: keyAt(draw(KEYS)), to, limit: 1 + draw(50) };
-          assert.deepEqual(store.scan(range), model.scan(range));
+  test(
+    `S18 S19: on ${engine}, prepared deletions and later puts read like plain writes`,
+    needs(engine),
+    (t) =>
+      withStorage(engine, async (storage) => {
+        const store = storage.stateStore;
+        const model = openMemoryStorage({ label: 1 }).stateStore;
+        const rng = createSeededRng(1);
+        const draw = (below: number): number => nextInteger(rng, below);
+        // Half of the scans seem slow, so that the store remembers their ranges.
+        let nowMs = 0;
+        t.mock.method(performance, "now", () => {
+          nowMs += 5 * draw(2);
+          return nowMs;
+        });
+        const compare = (): void => {
+          for (let scans = 0; scans < 10; scans++) {
+            const to = draw(3) === 0 ? undefined : keyAt(draw(KEYS));
+            const range = { from: keyAt(draw(KEYS)), to, limit: 1 + draw(50) };
+            assert.deepEqual(store.scan(range), model.scan(range));
+          }
+        };
+        const write = (changes: readonly StateChange[]): void => {
+          store.writeBehind?.(changes);
+          model.write(changes);
+        };
+        for (let round = 0; round < 24; round++) {
+          if (round % 4 === 0) write(records(KEYS, 1, round));
+          if (round % 3 > 0) await flush(storage);
+          const from = draw(KEYS / 2);
+          const changes = deletions(from, from + draw(KEYS / 2));
+          // One key is spared, and another one is written in the midst.
+          changes.splice(draw(changes.length + 1), 1);
+          changes.push({
+            key: Uint8Array.of(...keyAt(draw(KEYS)), 1),
+            value: Uint8Array.of(round),
+          });
+          const commit = finishSteps(store.prepare?.(setOf(changes)) ?? assert.fail());
+          compare();
+          commit();
+          model.write(changes);
+          compare();
+          write([{ key: keyAt(draw(KEYS)), value: Uint8Array.of(round) }]);
+          compare();
         }
-      };
-      const write = (changes: readonly StateChange[]): void => {
-        store.writeBehind?.(changes);
-        model.write(changes);
-      };
-      for (let round = 0; round < 24; round++) {
-        if (round % 4 === 0) write(records(KEYS, 1, round));
-        if (round % 3 > 0) await flush(storage);
-        const from = draw(KEYS / 2);
-        const changes = deletions(from, from + draw(KEYS / 2));
-        // One key is spared, and another one is written in the midst.
-        changes.splice(draw(changes.length + 1), 1);
-        changes.push({ key: Uint8Array.of(...keyAt(draw(KEYS)), 1), value: Uint8Array.of(round) });
-        const commit = finishSteps(store.prepare?.(setOf(changes)) ?? assert.fail());
-        compare();
-        commit();
-        model.write(changes);
-        compare();
-        write([{ key: keyAt(draw(KEYS)), value: Uint8Array.of(round) }]);
-        compare();
-      }
-    }));
+      }),
+  );
 }
 
 test("S18 S19: a prepared write follows earlier ones, and a scan jumps over what it has deleted", () => {

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { MEMORY } from "@caucus/base/internal";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { type DataDirectory, dataDirectory } from "../src/data-directory.ts";
 import { loadEngine } from "../src/database/engines.ts";
@@ -28,43 +29,47 @@ function tableBytes({ database }: DataDirectory, suffix = ".sst"): number {
   return tables.reduce((sum, name) => sum + statSync(join(database, name)).size, 0);
 }
 
-test("S32: RocksDB frees a few large values among many small ones, and nothing else", async (t) => {
-  const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
-  const engine = await loadEngine("rocksdb");
-  const database = await engine.open(directory, BUFFER_BYTES);
-  t.after(async () => {
-    await database.close();
-    rmSync(directory.root, { recursive: true });
-  });
-  const writer = attachRocks(database.handle, {
-    bufferBytes: MEMORY.memtables,
-    freeBytes: () => Infinity,
-  });
-  const reclaim = (): void => {
-    writer.reclaim?.(BUFFER_BYTES);
-    while (writer.isClearing) writer.commit(() => {}, false);
-  };
-  const setLarge = (number: number, value?: Uint8Array): void =>
-    writer.commit((add) => add("state", keyOf("value", number), value), false);
-  for (let number = 0; number < LARGE; number++) {
-    setLarge(number, randomBytes(LARGE_BYTES));
-    writer.commit((add) => {
-      for (let small = 0; small < SMALL_PER_LARGE; small++)
-        add("state", keyOf(`small/${number}`, small), Uint8Array.of(1));
-    }, false);
-  }
-  reclaim();
-  for (let number = 1; number < LARGE; number += 2) setLarge(number);
-  setLarge(1, Uint8Array.of(1));
-
-  await eventually("room", () => {
+test(
+  "S32: RocksDB frees a few large values among many small ones, and nothing else",
+  needs("rocksdb"),
+  async (t) => {
+    const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
+    const engine = await loadEngine("rocksdb");
+    const database = await engine.open(directory, BUFFER_BYTES);
+    t.after(async () => {
+      await database.close();
+      rmSync(directory.root, { recursive: true });
+    });
+    const writer = attachRocks(database.handle, {
+      bufferBytes: MEMORY.memtables,
+      freeBytes: () => Infinity,
+    });
+    const reclaim = (): void => {
+      writer.reclaim?.(BUFFER_BYTES);
+      while (writer.isClearing) writer.commit(() => {}, false);
+    };
+    const setLarge = (number: number, value?: Uint8Array): void =>
+      writer.commit((add) => add("state", keyOf("value", number), value), false);
+    for (let number = 0; number < LARGE; number++) {
+      setLarge(number, randomBytes(LARGE_BYTES));
+      writer.commit((add) => {
+        for (let small = 0; small < SMALL_PER_LARGE; small++)
+          add("state", keyOf(`small/${number}`, small), Uint8Array.of(1));
+      }, false);
+    }
     reclaim();
-    return tableBytes(directory) < 0.7 * LARGE * LARGE_BYTES;
-  });
-  const rows = database.iterate("state", Buffer.of(0), Buffer.alloc(9, 255), 2 ** 30);
-  assert.equal(rows.next(100_000).length, LARGE * SMALL_PER_LARGE + LARGE / 2 + 1);
-  rows.close();
-});
+    for (let number = 1; number < LARGE; number += 2) setLarge(number);
+    setLarge(1, Uint8Array.of(1));
+
+    await eventually("room", () => {
+      reclaim();
+      return tableBytes(directory) < 0.7 * LARGE * LARGE_BYTES;
+    });
+    const rows = database.iterate("state", Buffer.of(0), Buffer.alloc(9, 255), 2 ** 30);
+    assert.equal(rows.next(100_000).length, LARGE * SMALL_PER_LARGE + LARGE / 2 + 1);
+    rows.close();
+  },
+);
 
 test("S32: without the room to free any, an engine that opening helps fails as on a full disk, if it may", () => {
   const failures = (freesRoomOnOpen: boolean, mayReopen: boolean): readonly unknown[] => {
@@ -87,55 +92,68 @@ test("S32: without the room to free any, an engine that opening helps fails as o
   );
 });
 
-test("S32: opening RocksDB again frees the state that a snapshot has replaced", async (t) => {
-  const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
-  const options = { directory: directory.root, label: 1, reserveBytes: 4 * BUFFER_BYTES };
-  let storage = await openStorage(options);
-  const reopen = async (): Promise<void> => {
-    await storage.close();
-    storage = await openStorage(options);
-  };
-  t.after(async () => {
-    await storage.close();
-    rmSync(directory.root, { recursive: true });
-  });
-  for (let number = 0; number < LARGE; number++) {
-    storage.stateStore.write([{ key: keyOf("value", number), value: randomBytes(LARGE_BYTES) }]);
-  }
-  await reopen();
-  assert.ok(tableBytes(directory) > LARGE * LARGE_BYTES);
-  const generation = storage.stateStore.beginInstall();
-  await settled((done) => generation.seal(done));
-  const meta = { index: 9, term: 1, configuration: EMPTY_CONFIGURATION, configurationIndex: 0 };
-  const install = { meta, generation, discard: () => generation.discard() };
-  const hardState = { term: 1, vote: undefined };
-  await settled((done) => storage.logStore.write(batch({ hardState, install }), done));
-  await reopen();
-  await eventually("room", () => tableBytes(directory) < LARGE_BYTES);
-});
+test(
+  "S32: opening RocksDB again frees the state that a snapshot has replaced",
+  needs("rocksdb"),
+  async (t) => {
+    const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
+    const options = {
+      directory: directory.root,
+      engine: "rocksdb",
+      label: 1,
+      reserveBytes: 4 * BUFFER_BYTES,
+    } as const;
+    let storage = await openStorage(options);
+    const reopen = async (): Promise<void> => {
+      await storage.close();
+      storage = await openStorage(options);
+    };
+    t.after(async () => {
+      await storage.close();
+      rmSync(directory.root, { recursive: true });
+    });
+    for (let number = 0; number < LARGE; number++) {
+      storage.stateStore.write([{ key: keyOf("value", number), value: randomBytes(LARGE_BYTES) }]);
+    }
+    await reopen();
+    assert.ok(tableBytes(directory) > LARGE * LARGE_BYTES);
+    const generation = storage.stateStore.beginInstall();
+    await settled((done) => generation.seal(done));
+    const meta = { index: 9, term: 1, configuration: EMPTY_CONFIGURATION, configurationIndex: 0 };
+    const install = { meta, generation, discard: () => generation.discard() };
+    const hardState = { term: 1, vote: undefined };
+    await settled((done) => storage.logStore.write(batch({ hardState, install }), done));
+    await reopen();
+    await eventually("room", () => tableBytes(directory) < LARGE_BYTES);
+  },
+);
 
-test("S32: the write-ahead log stays short while only the state is written", async (t) => {
-  const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
-  const bufferBytes = 4 * 2 ** 20;
-  const engine = await loadEngine("rocksdb");
-  const database = await engine.open(directory, bufferBytes);
-  t.after(async () => {
-    await database.close();
-    rmSync(directory.root, { recursive: true });
-  });
-  const writer = attachRocks(database.handle, { bufferBytes, freeBytes: () => Infinity });
-  writer.commit((add) => add("log", keyOf("entry", 1), Uint8Array.of(1)), false);
-  let hasCompacted = false;
-  for (let number = 0; number < 80; number++) {
-    writer.commit(
-      (add) => add("state", keyOf("value", number), randomBytes(bufferBytes / 8)),
-      false,
-    );
-    hasCompacted ||= database.isCompacting?.() === true;
-  }
-  assert.ok(hasCompacted);
-  await eventually("a short log", () => tableBytes(directory, ".log") < 4 * bufferBytes);
-});
+test(
+  "S32: the write-ahead log stays short while only the state is written",
+  needs("rocksdb"),
+  async (t) => {
+    const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
+    const bufferBytes = 4 * 2 ** 20;
+    const engine = await loadEngine("rocksdb");
+    const database = await engine.open(directory, bufferBytes);
+    t.after(async () => {
+      await database.close();
+      rmSync(directory.root, { recursive: true });
+    });
+    const writer = attachRocks(database.handle, { bufferBytes, freeBytes: () => Infinity });
+    writer.commit((add) => add("log", keyOf("entry", 1), Uint8Array.of(1)), false);
+    let hasCompacted = false;
+    for (let number = 0; number < 80; number++) {
+      writer.commit(
+        (add) => add("state", keyOf("value", number), randomBytes(bufferBytes / 8)),
+        false,
+      );
+      hasCompacted ||= database.isCompacting?.() === true;
+    }
+    assert.ok(hasCompacted);
+    await eventually("a short log", () => tableBytes(directory, ".log") < 4 * bufferBytes);
+  },
+);
 
 test("S32: the filler stops when the free space goes", () => {
   let freeBytes = 1.25 * BUFFER_BYTES;

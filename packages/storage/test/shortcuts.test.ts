@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { finishSteps } from "@caucus/base";
+import { needs } from "@caucus/base/testing/internal";
 import * as kv from "@caucus/kv";
 import { EventIndex, isInside, KeyCounts } from "@caucus/kv/internal";
 import { type EngineName, openMemoryStorage, openStorage } from "@caucus/storage";
@@ -159,8 +160,11 @@ async function check(engine: EngineName, directory: string): Promise<void> {
 }
 
 for (const engine of ENGINES) {
-  test(`K126 K137 K138: on ${engine}, shortcuts agree with the plain way, whatever happens meanwhile`, () =>
-    inDirectory((directory) => check(engine, directory)));
+  test(
+    `K126 K137 K138: on ${engine}, shortcuts agree with the plain way, whatever happens meanwhile`,
+    needs(engine),
+    () => inDirectory((directory) => check(engine, directory)),
+  );
 }
 
 test("K126: a count after a write reads only its edges, even with more segments than are kept", (t) => {

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { needs } from "@caucus/base/testing/internal";
+import { dataDirectory } from "../src/data-directory.ts";
 import { DatabaseStateStore } from "../src/database/database-state-store.ts";
+import { loadEngine, openDatabase } from "../src/database/engines.ts";
 import { Generations } from "../src/generation-install.ts";
-import { loadRocksBinding } from "../src/rocksdb/binding.ts";
-import { RocksDatabase } from "../src/rocksdb/rocks-database.ts";
 import type { Journal, JournalCallback } from "../src/storage-write.ts";
 import { temporaryDirectory } from "./child-process.ts";
 import { flush, records, withStorage } from "./with-storage.ts";
@@ -12,7 +13,7 @@ const KEY: Uint8Array = Uint8Array.of(1);
 
 test("S1: an older write that is taken does not uncover what a newer one has replaced", async () => {
   const directory = await temporaryDirectory();
-  const database = await RocksDatabase.open(loadRocksBinding(), directory.path);
+  const database = await openDatabase(await loadEngine("lmdb"), dataDirectory(directory.path));
   try {
     const taken: (JournalCallback | undefined)[] = [];
     const journal: Journal = {
@@ -43,14 +44,18 @@ test("S1: an older write that is taken does not uncover what a newer one has rep
 });
 
 for (const engine of ["rocksdb", "lmdb"] as const) {
-  test(`N157: ${engine} is backed up while more than 16 MiB of changes wait for it`, () =>
-    withStorage(engine, async (storage) => {
-      const store = storage.stateStore;
-      store.write(records(15, 1024 * 1024, 1));
-      assert.equal(store.isBackedUp?.(), false);
-      store.write(records(2, 1024 * 1024, 2));
-      assert.equal(store.isBackedUp?.(), true);
-      await flush(storage);
-      assert.equal(store.isBackedUp?.(), false);
-    }));
+  test(
+    `N157: ${engine} is backed up while more than 16 MiB of changes wait for it`,
+    needs(engine),
+    () =>
+      withStorage(engine, async (storage) => {
+        const store = storage.stateStore;
+        store.write(records(15, 1024 * 1024, 1));
+        assert.equal(store.isBackedUp?.(), false);
+        store.write(records(2, 1024 * 1024, 2));
+        assert.equal(store.isBackedUp?.(), true);
+        await flush(storage);
+        assert.equal(store.isBackedUp?.(), false);
+      }),
+  );
 }

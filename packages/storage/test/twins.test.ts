@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng, nextInteger, type Rng } from "@caucus/base";
+import { needs } from "@caucus/base/testing/internal";
 import type { StateChange } from "@caucus/kv";
 import { EMPTY_CONFIGURATION, type Entry, type HardState, type LogBatch } from "@caucus/raft";
 import {
@@ -24,17 +25,21 @@ const ENTRY_CACHE_BYTES = 500;
 
 for (const engine of ENGINES) {
   for (let seed = 1; seed <= SEEDS[engine]; seed++) {
-    test(`S1, S7, S8: ${engine} reads as its twin in memory does, seed ${seed}`, async () => {
-      const directory = await temporaryDirectory();
-      const twins = new Twins(createSeededRng(seed), directory.path, engine);
-      try {
-        await twins.open();
-        for (let step = 0; step < STEPS; step++) await twins.step();
-      } finally {
-        await twins.close();
-        await directory.remove();
-      }
-    });
+    test(
+      `S1, S7, S8: ${engine} reads as its twin in memory does, seed ${seed}`,
+      needs(engine),
+      async () => {
+        const directory = await temporaryDirectory();
+        const twins = new Twins(createSeededRng(seed), directory.path, engine);
+        try {
+          await twins.open();
+          for (let step = 0; step < STEPS; step++) await twins.step();
+        } finally {
+          await twins.close();
+          await directory.remove();
+        }
+      },
+    );
   }
 }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng, nextInteger } from "@caucus/base";
+import { needs } from "@caucus/base/testing/internal";
 import { compareBytes, type StateChange } from "@caucus/kv";
 import { openMemoryStorage } from "@caucus/storage";
 import { DatabaseStateStore } from "../src/database/database-state-store.ts";
@@ -133,16 +134,20 @@ test("S1: reads find the newest change of each key, however many writes are wait
 });
 
 for (const engine of ENGINES) {
-  test(`S20: on ${engine}, no sync reaches what has gathered, but closing keeps it`, (t) =>
-    inDirectory(async (directory) => {
-      await whileOpen(engine, directory, async (storage) => {
-        t.mock.timers.enable({ apis: ["setTimeout"] });
-        storage.stateStore.writeBehind?.(put(1));
-        await flush(storage);
-        assert.equal(storage.stateStore.durableWrites(), 0);
-      });
-      await whileOpen(engine, directory, ({ stateStore }) => {
-        assert.deepEqual(stateStore.get(KEY), Uint8Array.of(1));
-      });
-    }));
+  test(
+    `S20: on ${engine}, no sync reaches what has gathered, but closing keeps it`,
+    needs(engine),
+    (t) =>
+      inDirectory(async (directory) => {
+        await whileOpen(engine, directory, async (storage) => {
+          t.mock.timers.enable({ apis: ["setTimeout"] });
+          storage.stateStore.writeBehind?.(put(1));
+          await flush(storage);
+          assert.equal(storage.stateStore.durableWrites(), 0);
+        });
+        await whileOpen(engine, directory, ({ stateStore }) => {
+          assert.deepEqual(stateStore.get(KEY), Uint8Array.of(1));
+        });
+      }),
+  );
 }

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
 import {
   appendFile,
   mkdtemp,
@@ -18,6 +17,7 @@ import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { type KeptHead, lineAfter, NO_LINES } from "./audit-line.ts";
 import { AuditLog, type AuditOptions } from "./audit-log.ts";
 import { HeadKeeper } from "./head-keeper.ts";
@@ -25,7 +25,6 @@ import { auditFilesOf } from "./read-audit.ts";
 import { verifyAudit } from "./verify-audit.ts";
 
 const EVENT = { action: "write", outcome: "allowed", principal: { name: "alice" } } as const;
-const LINUX = { skip: !existsSync("/dev/full") && "needs Linux" };
 
 async function withFile(use: (file: string) => Promise<void>): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), "caucus-audit-"));
@@ -173,7 +172,7 @@ test("rotation from outside loses nothing, during writes or while the node is of
 
 test(
   "on a full disk, lines wait within a limit, and the log tells later how many are lost",
-  LINUX,
+  needs("/dev/full"),
   () =>
     withFile(async (file) => {
       await symlink("/dev/full", file);
@@ -191,7 +190,7 @@ test(
     }),
 );
 
-test("a batch of which the disk takes only a part goes on with the torn line", LINUX, () =>
+test("a batch of which the disk takes only a part goes on with the torn line", needs("Linux"), () =>
   withFile(async (file) => {
     const program = `
       const { AuditLog } = await import("${import.meta.resolve("./audit-log.js")}");

@@ -7,10 +7,12 @@ import { blockBytes } from "./file-system.ts";
 
 const MIB = 1024 * 1024;
 
-test("blocks are counted in frsize, which the system is asked for if Node.js does not tell", {
-  skip: (process.platform !== "linux" && "needs Linux") || needs("stat").skip,
-}, async () => {
-  assert.equal(await blockBytes(tmpdir(), { bsize: MIB, frsize: 512 }), 512);
-  assert.equal(await blockBytes(tmpdir(), { bsize: MIB }), statfsSync(tmpdir()).bsize);
-  assert.equal(await blockBytes("/no/such/path", { bsize: MIB }), MIB);
-});
+test(
+  "blocks are counted in frsize, which the system is asked for if Node.js does not tell",
+  needs("Linux", "stat"),
+  async () => {
+    assert.equal(await blockBytes(tmpdir(), { bsize: MIB, frsize: 512 }), 512);
+    assert.equal(await blockBytes(tmpdir(), { bsize: MIB }), statfsSync(tmpdir()).bsize);
+    assert.equal(await blockBytes("/no/such/path", { bsize: MIB }), MIB);
+  },
+);
