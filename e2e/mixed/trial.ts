@@ -46,7 +46,7 @@ export async function runTrial(
   };
   t.diagnostic(JSON.stringify(setUp));
   const scene = await startScene(t, setUp);
-  const { members } = scene.cluster;
+  const { agents, members } = scene.cluster;
   const ending = new AbortController();
   setMaxListeners(0, ending.signal);
   try {
@@ -74,7 +74,10 @@ export async function runTrial(
     await checkHashes(scene);
     await checkCopies(scene);
   } catch (thrown) {
-    members.printOutput();
+    members.keepOnFailure("acknowledged", () => scene.acknowledged);
+    members.keepOnFailure("violations", () => scene.violations);
+    members.keepOnFailure("agents", () => agents.flatMap(({ output }) => output.split("\n")));
+    members.reportFailure();
     throw thrown;
   } finally {
     ending.abort();

@@ -74,6 +74,8 @@ test("histories through the etcd API are linearizable, and watches complete and 
     const watchers = clients.map(
       (_, at) => new Watcher([...clients.slice(at), ...clients.slice(0, at)]),
     );
+    cluster.keepOnFailure("history", () => history.operations());
+    cluster.keepOnFailure("events", () => watchers.map(({ events }) => events));
     const load = contend(clients, history);
     const sendsClientsAway: Fault = async () => {
       const leader = await cluster.leader();

@@ -7,7 +7,7 @@ const KILLS = 5;
 
 test(`S2-32: after ${KILLS} SIGKILLs of leaders every acknowledged write is there, and the history is linearizable`, async (t) => {
   await withCluster({}, async (cluster) => {
-    const load = new RealLoad(cluster.nodes);
+    const load = new RealLoad(cluster);
     load.start();
     try {
       for (let kill = 0; kill < KILLS; kill++) {

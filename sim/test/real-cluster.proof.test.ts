@@ -11,7 +11,7 @@ const ROUNDS = scaled(60, 2 * Object.keys(FAULTS).length);
 
 test(`${ROUNDS} rounds of kills, stops and hanging processes lose nothing`, async (t) => {
   await withCluster({ ports: "shared", flags: COMPACTION }, async (cluster) => {
-    const load = new RealLoad(cluster.nodes);
+    const load = new RealLoad(cluster);
     load.start();
     const names = Object.keys(FAULTS);
     try {

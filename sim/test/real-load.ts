@@ -2,7 +2,13 @@
 
 import assert from "node:assert/strict";
 import { eventually } from "@caucus/base/testing";
-import { ask, type Endpoint, type RecordBody, readConsistent } from "@caucus/cli/testing";
+import {
+  ask,
+  type Endpoint,
+  type ProcessCluster,
+  type RecordBody,
+  readConsistent,
+} from "@caucus/cli/testing";
 import {
   ClientHistory,
   type ClientOperation,
@@ -34,8 +40,10 @@ export class RealLoad {
   #isStopping = false;
   #failure: unknown;
 
-  constructor(nodes: readonly Endpoint[]) {
-    this.#nodes = nodes;
+  constructor(cluster: ProcessCluster) {
+    this.#nodes = cluster.nodes;
+    cluster.keepOnFailure("history", () => this.#history.operations());
+    cluster.keepOnFailure("acknowledged", () => this.#acknowledged);
   }
 
   /** Number of acknowledged writes to unique keys. */

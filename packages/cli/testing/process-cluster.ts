@@ -1,6 +1,7 @@
 /** A cluster of real processes on loopback, each with RocksDB in a temporary directory. */
 
 import assert from "node:assert/strict";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -49,6 +50,7 @@ export class ProcessCluster {
   readonly #directory: string;
   readonly #options: ProcessClusterOptions;
   readonly #nodes: NodeProcess[] = [];
+  readonly #records = new Map<string, () => Iterable<unknown>>();
   #tls: NodePlace["tls"];
 
   private constructor(directory: string, options: ProcessClusterOptions) {
@@ -138,6 +140,32 @@ export class ProcessCluster {
     }
   }
 
+  /**
+   * Names something that the test records, such as its clients' history, for `reportFailure`.
+   * @internal
+   */
+  keepOnFailure(name: string, rows: () => Iterable<unknown>): void {
+    this.#records.set(name, rows);
+  }
+
+  /**
+   * A failure of real processes may never repeat. So besides `printOutput`, this saves the whole logs
+   * and the test's records in a folder that stays, and prints its path for the runner's summary.
+   * @internal
+   */
+  reportFailure(): void {
+    this.printOutput();
+    const folder = mkdtempSync(join(tmpdir(), "caucus-failure-"));
+    for (const [position, { output }] of this.#nodes.entries()) {
+      writeFileSync(join(folder, `node-${position + 1}.log`), output);
+    }
+    for (const [name, rows] of this.#records) {
+      const lines = Array.from(rows(), (row) => `${JSON.stringify(row)}\n`);
+      writeFileSync(join(folder, `${name}.ndjson`), lines.join(""));
+    }
+    console.error(`The logs and records of the failed test are kept in ${folder}`);
+  }
+
   async #form(size: number): Promise<void> {
     const { secret } = this.#options;
     if (secret !== undefined) {
@@ -199,7 +227,7 @@ export async function withCluster(
   try {
     await body(cluster);
   } catch (error) {
-    cluster.printOutput();
+    cluster.reportFailure();
     throw error;
   } finally {
     await cluster.stop();
