@@ -2,14 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AUTOPILOT, GOSSIP, NODES, RAFT, REGISTRY } from "../src/run/kinds.ts";
-import { assertRepeats, countsOfCleanSeeds } from "./seed-checks.ts";
-
-test("the same seed gives the same run, with and without a readable trace", async () => {
-  await assertRepeats(RAFT, 3, 3_000);
-  await assertRepeats(GOSSIP, 4, 1_000);
-  await assertRepeats(NODES, 8, 1_000);
-  await assertRepeats(REGISTRY, 2, 5_000);
-});
+import { countsOfCleanSeeds } from "./seed-checks.ts";
 
 // branches.test.ts runs at least ten.
 test("2 seeds of Raft break no property", async () => {

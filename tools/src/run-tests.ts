@@ -49,6 +49,8 @@ async function main(): Promise<void> {
   const timeoutMs = isLong ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
   giveChildrenDeadline(timeoutMs);
   if (isLight) preload("end-after-failure.js");
+  // Each process that mocks timers would otherwise say so on Node.js 20.
+  process.env["NODE_OPTIONS"] += " --disable-warning=ExperimentalWarning";
   const jobs = selection.jobs ?? (isLight ? CONCURRENCY : LONG_CONCURRENCY);
   const ordered = longestFirst(selected, workspacesOf(root));
   const folder = mkdtempSync(join(tmpdir(), "caucus-tests-"));
@@ -59,7 +61,7 @@ async function main(): Promise<void> {
     : ordered;
   const entry = (file: string): string =>
     isLong && file.startsWith("e2e/dist/programs/") ? isolated(file, folder) : file;
-  const report = new TestReport();
+  const report = new TestReport(selection.isVerbose || !isLight || process.env["CI"] === "true");
   const failuresFile = process.env[FAILURES_FILE];
   // Tests of this runner make runs that are meant to fail.
   delete process.env[FAILURES_FILE];

@@ -63,6 +63,9 @@ test("each file is in one suite, and npm test also finds a test of real processe
     suites.filter((suite) => isSelected(`${path}.test.ts`, { suite, pathParts })).join();
   assert.equal(suitesOf("e2e/cluster/failover"), "short");
   assert.equal(suitesOf("packages/cli/test/node"), "e2e");
+  assert.equal(suitesOf("packages/kv/test/history"), "e2e");
+  assert.equal(suitesOf("packages/kv/test/history-hash"), "short");
+  assert.equal(suitesOf("packages/node/src/backup/read-backup"), "short");
   assert.equal(suitesOf("packages/cli/test/node", "cli"), "short,e2e");
   assert.equal(suitesOf("compat/test/upgrade.proof", "compat"), "proof");
 });

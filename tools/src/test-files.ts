@@ -4,17 +4,47 @@ import { parseArgs } from "node:util";
 /** `short` is `npm test`, and each other suite is `npm run test:SUITE`. */
 export type Suite = "short" | "e2e" | "programs" | "proof" | "long";
 
-/** The first pattern that matches a source path decides. All other files are `short`. */
-const SUITE_PATTERNS: readonly (readonly [RegExp, Suite])[] = [
-  [/\.long\.test\.ts$/, "long"],
-  [/\.proof\.test\.ts$/, "proof"],
-  [/^e2e\/programs\//, "programs"],
-  [
-    /^(e2e\/cluster\/failover|e2e\/consul\/acl\/recorded-rights|tools\/test\/repository)\.test\.ts$/,
-    "short",
-  ],
-  [/^(e2e|compat|deploy|packages\/cli\/test|tools\/test)\//, "e2e"],
+/** Tests in these folders start processes, nodes, servers or storage engines. */
+const E2E_FOLDERS =
+  /^(e2e|compat|deploy|tools\/test|packages\/(cli|node|http|etcd|storage|rpc|registry)\/test)\//;
+
+/** So that `npm test` still meets each API, each engine and a real cluster, these stay in it. */
+const QUICK_FILES = [
+  "e2e/cluster/failover",
+  "packages/etcd/test/gateway",
+  "packages/etcd/test/etcdctl",
+  "packages/http/test/consul-reads",
+  "packages/http/test/keys",
+  "packages/storage/test/engine-choice",
+  "packages/storage/test/damaged-log",
+  "tools/test/repository",
 ];
+
+/** These start nothing, but each computes for several seconds. */
+const SLOW_FILES = [
+  "packages/chitchat/test/cluster",
+  "packages/chitchat/test/fuzz",
+  "packages/chitchat/test/gossip-node",
+  "packages/chitchat/test/seal-attacks",
+  "packages/kv/test/expire-leases",
+  "packages/kv/test/history",
+  "packages/kv/test/leases",
+  "packages/kv/test/registry",
+  "packages/kv/test/small-commands",
+  "packages/kv/test/transact",
+  "sim/test/branches",
+  "sim/test/mutants",
+  "sim/test/repeated-runs",
+];
+
+function suiteOf(source: string): Suite {
+  if (source.endsWith(".long.test.ts")) return "long";
+  if (source.endsWith(".proof.test.ts")) return "proof";
+  if (source.startsWith("e2e/programs/")) return "programs";
+  const name = source.replace(/\.test\.ts$/, "");
+  if (QUICK_FILES.includes(name)) return "short";
+  return E2E_FOLDERS.test(source) || SLOW_FILES.includes(name) ? "e2e" : "short";
+}
 
 const OPTIONS = {
   e2e: { type: "boolean" },
@@ -24,9 +54,10 @@ const OPTIONS = {
   minutes: { type: "string" },
   scale: { type: "string" },
   jobs: { type: "string" },
+  verbose: { type: "boolean" },
 } as const;
 const USAGE =
-  "use --long, --e2e, --programs or --proof; --minutes N, --scale N, --jobs N; and parts of paths";
+  "use --long, --e2e, --programs or --proof; --minutes N, --scale N, --jobs N, --verbose; and parts of paths";
 
 export interface TestSelection {
   readonly suite: Suite;
@@ -42,6 +73,8 @@ export interface TestArguments extends TestSelection {
   readonly scale: number;
   /** Processes that run tests at the same time. */
   readonly jobs: number | undefined;
+  /** Whether to list every test, which the first two stages otherwise do only in CI. */
+  readonly isVerbose: boolean;
 }
 
 export interface TestFiles {
@@ -57,7 +90,7 @@ export function sourceOf(compiled: string): string {
 }
 
 export function isSelected(source: string, { pathParts, suite }: TestSelection): boolean {
-  const own = SUITE_PATTERNS.find(([pattern]) => pattern.test(source))?.[1] ?? "short";
+  const own = suiteOf(source);
   if (pathParts.length === 0) return own === suite;
   // Whoever names a path should not have to know whether its tests start processes.
   const isInSuite = own === suite || (own === "e2e" && suite === "short");
@@ -106,6 +139,7 @@ export function parseTestArguments(args: readonly string[]): TestArguments {
     minutes: numberOf("minutes", 10_000),
     scale: numberOf("scale", 1) ?? 0.1,
     jobs: jobs && Math.ceil(jobs),
+    isVerbose: "verbose" in values,
   };
 }
 

@@ -28,6 +28,15 @@ writeTest("slow.long", PASSES);
 for (const name of ["piece-1", "piece-3"]) writeTest(`${name}.long`, PASSES);
 writeTest("piece-2.long", FAILS);
 writeTest("lacking", PASSES.replace("()", `${JSON.stringify(needs("no-such-program"))}, ()`));
+writeTest(
+  "cluster",
+  `import { test } from "node:test";
+  import { withCluster } from "${new URL("../../../packages/cli/dist/testing/index.js", import.meta.url)}";
+  test("breaks", () => withCluster({ size: 1 }, async (cluster) => {
+    cluster.keepOnFailure("history", () => [{ put: 1 }]);
+    throw new Error("why");
+  }));`,
+);
 write("a/dist/src/gone.test.js", FAILS);
 
 function writeTest(name: string, text: string): void {
@@ -41,7 +50,7 @@ function write(path: string, text: string): void {
 }
 
 function runTests(...args: string[]) {
-  return runWith({}, ...args);
+  return runWith({ CI: "" }, ...args);
 }
 
 function runWith(variables: object, ...args: string[]) {
@@ -53,11 +62,30 @@ function runWith(variables: object, ...args: string[]) {
 }
 
 test("passing files end with 0, totals and the slowest files", () => {
-  const { status, output } = runTests("good");
+  const { status, output } = runTests("good", "--verbose");
   assert.equal(status, 0, output);
+  assert.match(output, /✔ holds/);
   assert.match(output, /^# pass 1$/m);
   assert.match(output, /^# fail 0$/m);
   assert.match(output, /^ +\d+\.\d s {2}a\/src\/good\.test\.ts$/m);
+});
+
+test("outside of CI, a run shows its progress and its failures, and no test that has passed", () => {
+  const { output } = runTests("good", "bad");
+  assert.match(output, /^100 % after \d+ s: 1 passed and 1 failed so far$/m);
+  assert.match(output, /^✖ breaks\n {2}Error: why\n +at .*bad\.test\.js/m);
+  assert.doesNotMatch(output, /holds/);
+  const inCi = runWith({ CI: "true" }, "good").output;
+  assert.match(inCi, /✔ holds/);
+  assert.match(inCi, /^ℹ pass 1$/m);
+});
+
+test("the summary says where a failed cluster has left its logs and records", () => {
+  const file = join(project, "kept-failures");
+  runWith({ TEST_FAILURES_FILE: file, TMPDIR: project }, "cluster");
+  const [, folder = ""] = /are kept in (.*)/.exec(readFileSync(file, "utf8")) ?? [];
+  assert.equal(readFileSync(join(folder, "history.ndjson"), "utf8"), '{"put":1}\n');
+  assert.match(readFileSync(join(folder, "node-1.log"), "utf8"), /leader/);
 });
 
 test("a failing test ends with 1, and a file that is gone is named and not run", () => {
@@ -108,8 +136,10 @@ test("nothing to run is an error, and so is an unknown option", () => {
 
 test("a test that lacks a program is listed and skipped, and fails the run in CI", () => {
   const [local, ci] = ["", "true"].map((CI) => runWith({ CI }, "lacking"));
-  assert.deepEqual([local?.status, ci?.status], [0, 1]);
-  assert.match(`${ci?.output}`, /lack of a program:\n {2}holds \(not installed: no-such-program\)/);
+  const isStrict = process.platform === "linux" && process.arch === "x64";
+  assert.deepEqual([local?.status, ci?.status], [0, isStrict ? 1 : 0]);
+  assert.match(`${local?.output}`, /they need:\n {2}not installed: no-such-program \(1 test\)\n\n/);
+  assert.match(`${ci?.output}`, /not installed: no-such-program \(1 test\)\n {4}holds\n/);
 });
 
 test("a run with --minutes says what is left, and the next goes on there", () => {

@@ -1,0 +1,62 @@
+/** What a person wants to see of thousands of tests: how far they have got, and what has failed. */
+import type { TestsStream } from "node:test";
+import { inspect } from "node:util";
+import { withSourcePositions } from "./source-positions.ts";
+
+/** A pipe can't redraw a line, so it gets one for each such share of the files. */
+const PIPE_STEPS = 10;
+const REDRAW_MS = 200;
+const CLEAR_LINE = "\r\x1b[K";
+
+/** Prints failures as they happen, and whatever the tests print themselves, below a line of progress. */
+export class BriefReport {
+  readonly #output: NodeJS.WriteStream;
+  readonly #files: number;
+  readonly #beganMs = performance.now();
+  #filesDone = 0;
+  #passed = 0;
+  #failed = 0;
+  #drawnMs = 0;
+
+  constructor(output: NodeJS.WriteStream, files: number) {
+    this.#output = output;
+    this.#files = files;
+  }
+
+  /** Resolves when all tests have ended. */
+  async follow(events: TestsStream): Promise<void> {
+    events.on("test:pass", ({ details, skip }) => {
+      if (details.type !== "suite" && skip === undefined) this.#passed++;
+      if (performance.now() >= this.#drawnMs + REDRAW_MS) this.#print("");
+    });
+    events.on("test:fail", ({ details: { error }, name, todo }) => {
+      if (todo !== undefined || Reflect.get(error, "failureType") === "subtestsFailed") return;
+      this.#failed++;
+      const cause = error.cause instanceof Object ? inspect(error.cause) : error.message;
+      this.#print(`✖ ${name}\n${cause.replace(/^/gm, "  ")}\n\n`);
+    });
+    events.on("test:stdout", ({ message }) => this.#print(message));
+    events.on("test:stderr", ({ message }) => this.#print(message));
+    for await (const _ of events);
+    if (this.#output.isTTY) this.#output.write(CLEAR_LINE);
+  }
+
+  fileEnded(): void {
+    const stepOf = (done: number): number => Math.floor((PIPE_STEPS * done) / this.#files);
+    const isNewStep = stepOf(this.#filesDone + 1) > stepOf(this.#filesDone);
+    this.#filesDone++;
+    this.#print(isNewStep && !this.#output.isTTY ? `${this.#progress()}\n` : "");
+  }
+
+  #print(text: string): void {
+    const lines = withSourcePositions(text === "" || text.endsWith("\n") ? text : `${text}\n`);
+    this.#output.write(this.#output.isTTY ? `${CLEAR_LINE}${lines}${this.#progress()}` : lines);
+    this.#drawnMs = performance.now();
+  }
+
+  #progress(): string {
+    const percent = Math.floor((100 * this.#filesDone) / this.#files);
+    const seconds = Math.round((performance.now() - this.#beganMs) / 1_000);
+    return `${percent} % after ${seconds} s: ${this.#passed} passed and ${this.#failed} failed so far`;
+  }
+}
