@@ -1,5 +1,5 @@
 /** Asks the compiler what the packages of a built checkout export. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assert } from "@caucus/base";
@@ -45,6 +45,7 @@ function entryPoints(root: string): ReadonlyMap<string, string> {
   for (const name of readdirSync(join(root, "packages"))) {
     if (name.startsWith(".")) continue;
     const folder = join(root, "packages", name);
+    if (!statSync(folder).isDirectory()) continue;
     const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as Manifest;
     for (const [path, { types }] of Object.entries(manifest.exports ?? {})) {
       if (!path.includes(INTERNAL)) entries.set(name + path.slice(1), join(folder, types));

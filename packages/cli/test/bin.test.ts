@@ -56,6 +56,10 @@ test("a node starts from its own bundle, even if V8 can't use the compiled code,
   assert.equal(runBeside(...built, "raft/dist/tsconfig.tsbuildinfo"), `0 ${BUNDLE}`);
 });
 
+test("a node starts although a file lies among the packages", () => {
+  assert.equal(runBeside(MAIN, NODE_BUNDLE, BUNDLE, ".DS_Store"), `0 ${NODE_BUNDLE}`);
+});
+
 test("only the Node.js that has compiled a node's code is given that code", (t) => {
   const packages = scratchFolder(t);
   cpSync(dirname(CAUCUS_BIN), join(packages, "cli/bin"), { recursive: true });
