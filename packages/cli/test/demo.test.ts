@@ -47,6 +47,8 @@ describe("caucus demo", { concurrency: false }, () => {
       const [write, consistentRead, read, cluster, register, ...more] = demo.curlLines;
       assert.deepEqual(more, []);
       assert.doesNotMatch(started.output().out, /INFO.*The cluster is ready/s);
+      const warnings = started.output().out.match(/(?<= WARN: ).*/g) ?? [];
+      assert.ok(warnings.filter((text) => text.startsWith("Node.js")).length <= 1, `${warnings}`);
       assert.match(await shell(write), /"success":true/);
       assert.match(await shell(consistentRead), /"value":"world"/);
       // A local read may lag for a moment, but the printed command works immediately.

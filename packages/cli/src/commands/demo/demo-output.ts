@@ -10,6 +10,12 @@ const OWN_COLOUR = 32;
 const INFO = '{"level":30,';
 /** A start that logs more is in trouble, so further lines are shown. */
 const HELD_MAX = 200;
+/** A log line of the level warn: its time, and all that follows. */
+const WARNING = /^\{"level":40,"time":"([^"]+)",(.*)/;
+/** A warning that another node gives this much later is news, and is shown. */
+const SAME_WARNING_MS = 60_000;
+/** So many of the latest warnings are remembered. */
+const WARNINGS_MAX = 200;
 
 /** What `--secure` adds: a secret, and the files with which the user gets in. */
 export interface DemoFiles {
@@ -23,13 +29,16 @@ export interface DemoFiles {
 export interface DemoOutput {
   /** A line of one node, prefixed with its name. */
   nodeLine(label: number, line: string): void;
-  /** From now on, all lines of nodes are shown. Those that were held back are shown only after a failure. */
+  /** From now on, no line is held back. Those that were held back are shown only after a failure. */
   endStart(hasFailed: boolean): void;
   /** A line of the demo itself. */
   say(text: string): void;
 }
 
-/** With `isQuiet`, lines of the level info are held back until `endStart`. */
+/**
+ * With `isQuiet`, lines of the level info are held back until `endStart`, and a warning that several
+ * nodes give is shown only for the first of them.
+ */
 export function createDemoOutput(
   sink: TextSink,
   noColour: string | undefined,
@@ -40,8 +49,10 @@ export function createDemoOutput(
     colour ? `\u001b[${code}m${text}\u001b[0m` : text;
   const print = createLinePrinter(colour);
   let held: string[] | undefined = isQuiet ? [] : undefined;
+  const isRepeated = watchForRepeats();
   return {
     nodeLine(label, line): void {
+      if (isQuiet && isRepeated(label, line)) return;
       const code = PREFIX_COLOURS[(label - 1) % PREFIX_COLOURS.length] ?? OWN_COLOUR;
       const text = `${paint(`n${label} |`, code)} ${print(line).trimEnd()}\n`;
       if (held !== undefined && held.length < HELD_MAX && line.startsWith(INFO)) held.push(text);
@@ -54,6 +65,24 @@ export function createDemoOutput(
     say(text): void {
       for (const line of text.split("\n")) sink.write(`${paint("demo |", OWN_COLOUR)} ${line}\n`);
     },
+  };
+}
+
+/** The function that is returned says whether a line is a warning that another node has just given. */
+function watchForRepeats(): (label: number, line: string) => boolean {
+  const shown = new Map<string, { readonly label: number; readonly timeMs: number }>();
+  return (label, line) => {
+    const [, time = "", warning] = WARNING.exec(line) ?? [];
+    if (warning === undefined) return false;
+    const timeMs = Date.parse(time);
+    const last = shown.get(warning);
+    if (last !== undefined && last.label !== label && timeMs - last.timeMs < SAME_WARNING_MS)
+      return true;
+    shown.delete(warning);
+    shown.set(warning, { label, timeMs });
+    const [oldest = ""] = shown.keys();
+    if (shown.size > WARNINGS_MAX) shown.delete(oldest);
+    return false;
   };
 }
 
