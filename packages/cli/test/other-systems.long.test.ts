@@ -47,7 +47,9 @@ test("on macOS, a new directory gets LMDB, and one of RocksDB opens with a warni
   const { address, argv } = await singleNode(join(folder, "old"));
   for (const storage of ["rocksdb", "auto"]) {
     await using node = startOn(MACOS, folder, ...argv, `--storage=${storage}`);
-    await node.saw(/"level":40.*a power loss can take them; change to LMDB.*"storage":"rocksdb"/s);
+    await node.saw(
+      /"level":40.*a power loss can take them; change to LMDB.*its last commit.*"storage":"rocksdb"/s,
+    );
     await eventually(
       "it is ready",
       async () => (await ask({ apiAddress: address }, "/readyz")).status === 200,

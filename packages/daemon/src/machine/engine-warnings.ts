@@ -9,7 +9,8 @@ export function engineWarnings(engine: string | undefined): readonly EngineWarni
   return [
     {
       text: "on macOS, RocksDB leaves confirmed writes in the drive's cache, so a power loss can take them",
-      advice: "change to LMDB, as docs/operating/storage.md describes",
+      advice:
+        "change to LMDB, as docs/operating/storage.md describes, though it can lose its last commit there too",
     },
   ];
 }
