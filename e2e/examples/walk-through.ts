@@ -18,11 +18,11 @@ export interface WalkThroughOptions {
 
 /**
  * Runs every line that begins with `curl` in a shell block. Each must return JSON and no HTTP
- * error. If a comment on the line gives an answer, the result must equal it. Returns the number of
- * lines.
+ * error. If a block of JSON follows, it has the answer to each of those lines, and the result must
+ * equal it. Returns the number of lines.
  */
 export async function walkThrough({ places, readme }: WalkThroughOptions): Promise<number> {
-  const lines = shellLines({ places, readme }, "curl ").map(curlLine);
+  const lines = blocksOf({ places, readme }).flatMap(curlLines);
   for (const { answer, command: line } of lines) {
     await eventually(
       line,
@@ -42,23 +42,35 @@ interface CurlLine {
   readonly answer: string | undefined;
 }
 
+interface ShellBlock {
+  readonly lines: readonly string[];
+  /** The lines of the block of JSON that follows, if one does. */
+  readonly answers: readonly string[] | undefined;
+}
+
 /** All shell lines that start with `beginning`, with the addresses replaced as in `places`. */
-export function shellLines(
-  { places, readme }: WalkThroughOptions,
-  beginning: string,
-): readonly string[] {
+export function shellLines(options: WalkThroughOptions, beginning: string): readonly string[] {
+  return blocksOf(options).flatMap(({ lines }) =>
+    lines.filter((line) => line.startsWith(beginning)),
+  );
+}
+
+function blocksOf({ places, readme }: WalkThroughOptions): readonly ShellBlock[] {
   // Replace all addresses in one pass: a port in the test may begin with a port in the README.
   const text = readFileSync(readme, "utf8").replaceAll(
     /127\.0\.0\.1:\d+/g,
     (address) => places[address] ?? address,
   );
-  const blocks = [...text.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, block]) => block ?? "");
-  return blocks
-    .flatMap((block) => block.replaceAll("\\\n", " ").split("\n"))
-    .filter((line) => line.startsWith(beginning));
+  return [...text.matchAll(/^```sh\n(.*?)^```$(?:\s+```json\n(.*?)\n```$)?/gms)].map(
+    ([, block = "", answers]) => ({
+      lines: block.replaceAll("\\\n", " ").split("\n"),
+      answers: answers?.split("\n"),
+    }),
+  );
 }
 
-function curlLine(line: string): CurlLine {
-  const [command = "", answer] = line.split(/\s+#\s+(?=\{)/);
-  return { command: command.replace(/\s+#\s.*$/, ""), answer };
+function curlLines({ answers, lines }: ShellBlock): CurlLine[] {
+  const commands = lines.filter((line) => line.startsWith("curl "));
+  if (answers !== undefined) assert.equal(answers.length, commands.length, commands.join("\n"));
+  return commands.map((command, index) => ({ command, answer: answers?.[index] }));
 }

@@ -11,8 +11,11 @@ const GUIDE = new URL("../../../docs/operating/security.md", import.meta.url);
 
 test("the commands at the top of the guide lead from nothing to three secured nodes", async (t) => {
   const ports = await freePorts(3);
-  const [, block = ""] = /^```sh\n(.*?)^```/ms.exec(readFileSync(GUIDE, "utf8")) ?? [];
-  const commands = block.replace(/:1000([123])/g, (_, label) => `:${ports[label - 1]}`);
+  const blocks = readFileSync(GUIDE, "utf8").match(/(?<=^```sh\n).*?(?=^```)/gms) ?? [];
+  const commands = blocks
+    .slice(0, 3)
+    .join("")
+    .replace(/:1000([123])/g, (_, label) => `:${ports[label - 1]}`);
   const directory = mkdtempSync(join(tmpdir(), "caucus-from-nothing-"));
   try {
     symlinkSync(CAUCUS_BIN, join(directory, "caucus"));

@@ -77,7 +77,8 @@ test("the README's commands work with npm 12 and pnpm 12", { skip: NEWEST_NEED }
     );
   assert.match(await shell(tools, "npm --version"), /^12\./);
   const section = readFileSync(join(ROOT, "README.md"), "utf8").split("## Install")[1] ?? "";
-  const [pack = "", ...installs] = section.match(/^p?npm (pack|install|add) .*/gm) ?? [];
+  const [pack = "", ...installs] =
+    section.match(/(?<=^|\| `)p?npm (pack|install|add) [^`\n]*/gm) ?? [];
   const fromGit = /`(npm install [^`]*)git\+URL`/.exec(section)?.[1] + URL;
   assert.equal(installs.length, 3);
   await run(tools, "git", "clone", ROOT, clone);

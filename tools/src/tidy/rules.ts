@@ -10,6 +10,7 @@ import { invariants } from "./invariants.ts";
 import { layers } from "./layers.ts";
 import { manifests } from "./manifests.ts";
 import { markdown } from "./markdown.ts";
+import { pasteable } from "./pasteable.ts";
 import type { Rule } from "./repository.ts";
 import { staleOutput } from "./stale-output.ts";
 
@@ -26,6 +27,7 @@ export const RULES: readonly (readonly [name: string, rule: Rule])[] = [
   ["invariants", invariants],
   ["manifests", manifests],
   ["markdown", markdown],
+  ["pasteable", pasteable],
   ["ancestors", ancestors],
   ["stale-output", staleOutput],
 ];
