@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { AgentProcess, ask, type Endpoint, type ProcessCluster } from "@caucus/cli/testing";
+import type { createClient } from "@caucus/client";
 import { type Release, ROOT, run } from "../src/releases.ts";
 
 /** Why the release can't be built here, or false if it can. */
@@ -45,6 +46,48 @@ export async function assertRegistryIsWhole(
       const passing = (await Promise.all(asked)).map(({ body }) => Object(body).passing);
       assert.deepEqual(passing, [3, 2]);
     });
+  }
+}
+
+const WITH_URLS = {
+  Name: "by-url",
+  Address: "http://localhost",
+  Tags: Array.from({ length: 300 }, (_, at) => `${at}`.padEnd(400, "x")),
+  TaggedAddresses: { grpc: { Address: "grpc://127.0.0.1:9000", Port: 9000 } },
+};
+
+async function registerUrls({ apiAddress }: Endpoint): Promise<string> {
+  const request = { method: "PUT", body: JSON.stringify(WITH_URLS) };
+  const answer = await fetch(`http://${apiAddress}/v1/agent/service/register`, request);
+  return `${answer.status} ${await answer.text()}`;
+}
+
+export async function assertUrlIsRefused(nodes: readonly Endpoint[]): Promise<void> {
+  for (const node of nodes) {
+    // An agent may still be looking for a member after a restart.
+    const answer = await eventually("the node has judged it", async () => {
+      const told = await registerUrls(node);
+      return !told.startsWith("50") && told;
+    });
+    assert.match(String(answer), /^409 .*"http:\/\/localhost", needs state level 13/);
+  }
+}
+
+/** What only this build can register must reach an old agent, and an old client, unchanged. */
+export async function assertUrlIsServed(
+  agent: Endpoint,
+  { apiAddress }: Endpoint,
+  createOldClient: typeof createClient,
+): Promise<void> {
+  assert.equal(await registerUrls(agent), "200 ");
+  const [{ Service }] = Object(
+    (await ask({ apiAddress }, "/v1/health/service/by-url?consistent")).body,
+  );
+  const { Address, TaggedAddresses, Tags } = Service;
+  assert.deepEqual({ Name: Service.Service, Address, Tags, TaggedAddresses }, WITH_URLS);
+  for (const node of [agent.apiAddress, apiAddress]) {
+    const [found] = await createOldClient({ endpoints: [`http://${node}`] }).discover("by-url");
+    assert.equal(found?.address, WITH_URLS.Address);
   }
 }
 

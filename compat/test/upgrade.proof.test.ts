@@ -12,10 +12,12 @@ import {
   withCluster,
 } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
-import { KNOWN_STATE_LEVEL } from "@caucus/kv";
+import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "@caucus/kv";
 import { programOf, RELEASES, type Release, ROOT, run } from "../src/releases.ts";
 import {
   assertRegistryIsWhole,
+  assertUrlIsRefused,
+  assertUrlIsServed,
   buildRelease,
   registerChecked,
   replace,
@@ -64,6 +66,9 @@ test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails n
         for (const node of [cluster.node(label), agent, oldAgent])
           assert.equal(await askConsul(node, `kv/held?acquire=${ID}`), "true");
         await Promise.all(loads.map((load) => load.goesOn()));
+        // Until the last step, an old member or the hold keeps the level down.
+        const asked = program === now ? [agent, cluster.node(label)] : [agent];
+        if (step < 8 && oldLevel < STATE_LEVEL.textAddresses) await assertUrlIsRefused(asked);
         if (step === 2) await assertIsHeld(cluster, oldLevel, old);
       }
       await eventually("the state level has risen", async () => {
@@ -78,6 +83,7 @@ test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails n
       );
       for (const each of [agent, oldAgent]) await registerChecked(each, "later");
       await assertRegistryIsWhole([agent, oldAgent, ...cluster.nodes], "later");
+      await assertUrlIsServed(agent, oldAgent, oldClient.createClient);
       assert.equal(await askConsul(agent, `kv/held?acquire=${ID}`), "true");
       assert.equal(
         (await ask(oldAgent, "/api/write", { json: { key: "k", value: "v" } })).status,

@@ -3,6 +3,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { runCommand } from "@caucus/cli/internal";
 import { RegistryCluster } from "@caucus/cli/testing";
 import { temporaryFolder } from "../testing/programs.ts";
 import { type CheckBody, ConsulApi } from "./consul-api.ts";
@@ -143,4 +144,30 @@ test("V21: a check in a file runs for a service from the API, in each life of th
   await write();
   await api.ok("PUT agent/reload");
   await becomes("own critical");
+});
+
+test("V21: a reload that renames a service is rejected while a check names its old id", async () => {
+  await using folder = await temporaryFolder();
+  const write = (id: string, service_id: string) => {
+    const check = { name: "beat", service_id, ttl: "1h" };
+    return writeFile(
+      join(folder.path, "a.json"),
+      JSON.stringify({ service: { name: "web", id }, check }),
+    );
+  };
+  await write("web", "web");
+  await using cluster = await RegistryCluster.start();
+  const agent = await cluster.addAgent("edge", ["--consul-config-dir", folder.path]);
+  const api = new ConsulApi(agent);
+  await eventually("it is registered", async () => (await api.ids("web")).join() === "web");
+  await write("web-1", "web");
+  await api.refuses(400, /"beat" has the service_id "web"/, "PUT agent/reload");
+  assert.deepEqual([await api.ids("web"), await api.ids("web?passing")], [["web"], []]);
+  await write("web-1", "web-1");
+  await eventually("the check has moved", () => api.ok("PUT agent/reload"));
+  assert.deepEqual([await api.ids("web"), await api.ids("web?passing")], [["web-1"], []]);
+
+  await api.refuses(400, /Bogus/, "PUT agent/service/register", { Name: "lost", Bogus: 1 });
+  const { out } = await runCommand(["doctor", "--endpoint", agent.apiAddress]);
+  assert.match(out, /warning +clients +the agent at .*\(a registration\).*"Bogus"/);
 });

@@ -249,7 +249,7 @@ test("rows 16 to 19: maintenance, and checks of the node", async () => {
 
 test("rows 20 to 27: lists, their parameters and their filters", async () => {
   const services = await a1.ok<Record<string, string[]>>("catalog/services");
-  assert.deepEqual([services["web"], services["caucus"]], [["v1", "Blue", "v2"], []]);
+  assert.deepEqual([services["web"], services["caucus"]], [["v1", "Blue", "v2"], undefined]);
   assert.deepEqual(await a1.ok(`catalog/services?${filter("v2 in ServiceTags")}`), { web: ["v2"] });
   assert.ok((await a1.ask("health/service/none")).index >= 1);
   const both = ["web1", "web2"];

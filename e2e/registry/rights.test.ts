@@ -118,8 +118,10 @@ for (const node of ["node-1", "one"]) {
       return `${name} ${passing}`;
     };
     assert.equal(await next(), "db 2");
+    await using _listed = await root.register("caucus-w");
+    await client.discover("db", { consistency: "linearizable" });
     await grant(role, ["register", "discover"], "caucus");
-    assert.deepEqual([await next(), await next()], ["caucus 1", "db 0"]);
+    assert.deepEqual([await next(), await next()], ["caucus-w 1", "db 0"]);
     await using balancer = await client.balancer("caucus-x");
     await using instance = await client.register("caucus-y", { ttlMs: 1_000 });
     await root.auth.revokeToken(id);

@@ -135,6 +135,7 @@ test("N105: clients of HTTP go on with a renewed certificate, and are refused wi
   release?.();
   await Promise.all([holding, locking, outlasting]);
   assert.deepEqual(JSON.parse((await requestHttps(`${url}/api/auth/refusals`, root)).text), {
+    of_agent: false,
     clients: [],
     expiring: [],
   });

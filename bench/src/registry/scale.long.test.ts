@@ -29,7 +29,7 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
   });
 
   await context.test(
-    "a node takes 1,000 instances, and an instance 16 checks and 16 kB",
+    "a node takes 1,000 instances, and an instance 16 checks and 128 KiB",
     async () => {
       await refuses(
         registering("keeper-1", extra),
@@ -43,8 +43,8 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
         registering("keeper-2", { ...extra, ...fields });
       await refuses(having({ checks }), "invalid_argument", /at most 16 checks, not 17/);
       await fleet.link.write(having({ checks: checks.slice(1), tags: ["x".repeat(15_000)] }));
-      const tags = ["x", "y"].map((letter) => letter.repeat(LIMITS.definitionBytes / 2));
-      await refuses(having({ tags }), "invalid_argument", /at most 16384 bytes/);
+      const tags = Array(8).fill("x".repeat(LIMITS.instanceBytes / 8));
+      await refuses(having({ tags }), "invalid_argument", /at most 131072 bytes/);
     },
   );
 

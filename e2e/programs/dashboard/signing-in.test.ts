@@ -108,7 +108,8 @@ test(
     await ui.click("link", "Leases and locks");
     await ui.shows(/needs the permission leases:manage/);
     await ui.click("link", "Services");
-    await ui.click("link", "caucus 1 passing");
+    await ui.shows(/There is no service/);
+    await ui.page.evaluate('location.hash = "#/services?service=caucus"');
     await ui.shows(/Instance caucus/);
     assert.doesNotMatch(await ui.page.locator("main").innerText(), /api_gateway|maintenance/);
     await ui.click("link", /./, ".facts");

@@ -338,12 +338,13 @@ export const listQuotasSchema = {
 export const listRefusalsSchema = {
   tags,
   summary:
-    "List the clients that this member rejected in the last five minutes, and credentials that expire soon.",
+    "List the clients that this node rejected in the last five minutes, and credentials that expire soon.",
   description:
-    "It keeps 64 clients, the latest first, and names no keys. The audit log has every refusal.",
+    "It keeps 64 clients, the latest first, and names no keys. They were rejected for a credential, a right, a host name or a registration. The audit log has every refusal of the first two.",
   response: answerOrProblem(
     "The clients.",
     answerOf({
+      of_agent: { type: "boolean", description: "Whether the node is an agent." },
       clients: {
         type: "array",
         items: answerOf({

@@ -44,7 +44,9 @@ const givenCheck = bodyOf([], {
 });
 
 export const givenInstance = bodyOf([], {
-  address: text("A host name or IP address; default: that of the node."),
+  address: text(
+    "Usually a host name or IP address, but any text of up to 1,024 bytes; default: that of the node.",
+  ),
   port: { ...integer("Default: none."), examples: [8080] },
   tags: listOf(string),
   meta: texts,

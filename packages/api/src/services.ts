@@ -73,6 +73,8 @@ const reason = bodyOf([], { reason: text("For people; at most 1,024 bytes.") });
 export const listServicesSchema = {
   tags,
   summary: "List the services that the caller may discover, sorted by name.",
+  description:
+    "The API of the nodes is not listed, neither as `caucus` nor as the default `api_gateway`.",
   querystring: bodyOf([], {
     prefix: text("Only names that begin with this."),
     after: text("Only names after this one."),
@@ -274,7 +276,7 @@ export const prometheusTargetsSchema = {
   tags,
   summary: "List the service instances that have a port, for Prometheus's http_sd_configs.",
   description:
-    "The labels begin with `__meta_caucus_`: service, id, node, status, tags (as `,a,b,`), meta_KEY and node_meta_KEY.",
+    "The labels begin with `__meta_caucus_`: service, id, node, status, tags (as `,a,b,`), meta_KEY and node_meta_KEY. The members are listed only for `service=caucus`.",
   querystring: bodyOf([], { service, tag, available }),
   response: answerOrProblem(
     "One group for each instance.",

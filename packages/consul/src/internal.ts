@@ -47,8 +47,17 @@ export function refuseAsConsul(
   problem: Problem,
   reply: FastifyReply,
 ): FastifyReply | undefined {
-  const [, rest] = /^(?:\/dialects\/consul)?\/v1\/(.*)/.exec(path) ?? [];
+  const cleaned = path.replace(/\/{2,}/g, "/").replace(/(?<=\/v1\/kv)$/, "/");
+  const [, rest] = /^(?:\/dialects\/consul)?\/v1\/(.*)/.exec(cleaned) ?? [];
   if (rest === undefined) return undefined;
+  // Consul redirects these too. A script would take 404 for a missing key.
+  if (cleaned !== path) {
+    const query = (reply.request.raw.url ?? "").slice(path.length);
+    return reply
+      .code(301)
+      .header("location", cleaned + query)
+      .send();
+  }
   const why = whyLeftOut(rest);
   const unknown = `there is no ${path.slice(0, 100)}; Caucus serves Consul's agent, catalog, health, status, kv, session, txn and acl routes`;
   const missing = problemOf(why === undefined ? "not_found" : "unsupported", why ?? unknown);

@@ -58,12 +58,17 @@ function unknownIds(
   { registry }: RunningRegistry,
 ): string[] {
   const known = new Set(earlier.attachedChecks.map(({ instance }) => instance));
+  const ofFiles = new Set(earlier.services.map(({ id }) => id));
+  const staysRegistered = (id: string): boolean => {
+    if (!registry.isLoaded) return !ofFiles.has(id);
+    const found = registry.catalog().instance(registry.nodeName, id);
+    // This very reload would remove an instance that only the earlier files had.
+    return found !== undefined && !(found.isDeclared && ofFiles.has(id));
+  };
   return read.attachedChecks.flatMap(({ check, instance }) =>
-    known.has(instance) ||
-    !registry.isLoaded ||
-    registry.catalog().instance(registry.nodeName, instance)
+    known.has(instance) || staysRegistered(instance)
       ? []
-      : `the check ${JSON.stringify(check.id)} has the service_id ${JSON.stringify(instance)}, which no file has, and which is not registered on this node`,
+      : `the check ${JSON.stringify(check.id)} has the service_id ${JSON.stringify(instance)}, which no file has, and which nobody else has registered on this node`,
   );
 }
 

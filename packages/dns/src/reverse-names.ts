@@ -1,6 +1,7 @@
 /** Finds who has an address, for queries under in-addr.arpa and ip6.arpa. */
 import { formatIp, parseIp } from "@caucus/base";
 import type { Catalog } from "@caucus/registry";
+import { hostIn } from "@caucus/registry/internal";
 
 /** Going through all instances takes a while, so the table may be this old. */
 const REBUILD_MS = 1_000;
@@ -33,7 +34,7 @@ export class ReverseNames {
 function holdersIn(catalog: Catalog): ReadonlyMap<string, readonly Holder[]> {
   const holders = new Map<string, Holder[]>();
   const add = (address: string, holder: Holder): void => {
-    const octets = address === "" ? undefined : parseIp(address);
+    const octets = address === "" ? undefined : parseIp(hostIn(address) ?? "");
     if (octets === undefined) return;
     const others = holders.get(formatIp(octets));
     if (others === undefined) holders.set(formatIp(octets), [holder]);

@@ -1,6 +1,7 @@
 /** The records of services. They are made when first asked for, once for each state of a service and of an instance. */
-import { addressOf, foldCase, type Instance, type ServiceEntry, weightOf } from "@caucus/registry";
-import { isImplicit } from "@caucus/registry/internal";
+import type { Address } from "@caucus/base";
+import { foldCase, type Instance, type ServiceEntry, weightOf } from "@caucus/registry";
+import { hostIn, isImplicit, placeOf } from "@caucus/registry/internal";
 import type { DnsRecord } from "./dns-record.ts";
 import { parentsOf } from "./dotted-names.ts";
 import { addressRecord, byRank, serviceRecord, TYPES, withGlue } from "./records.ts";
@@ -14,6 +15,7 @@ interface Made {
 interface OfInstance {
   /** What else they depend on. */
   readonly host: string;
+  readonly port: number;
   readonly weight: number;
   readonly address: Made;
   /** With `address`: those in the other family of IP that the instance has as tagged addresses. */
@@ -64,12 +66,12 @@ export class ServiceRecords {
   #select(entries: readonly ServiceEntry[], tag: string | undefined): Selection | undefined {
     let service = this.#services.get(entries);
     if (service === undefined) {
-      const shown = entries.filter(({ instance }) => !isImplicit(instance));
+      const shown = entries.filter((entry) => !isImplicit(entry.instance) && placeOf(entry));
       service = { all: { entries: shown, byType: new Map() }, byTag: undefined };
       this.#services.set(entries, service);
     }
     if (tag === undefined) return service.all.entries.length > 0 ? service.all : undefined;
-    service.byTag ??= byTag(entries);
+    service.byTag ??= byTag(service.all.entries);
     return service.byTag.get(tag);
   }
 
@@ -82,16 +84,17 @@ export class ServiceRecords {
   }
 
   #ofInstance(entry: ServiceEntry): OfInstance {
-    const [host, weight] = [addressOf(entry), weightOf(entry)];
+    // Only entries with a host are selected.
+    const [{ host, port }, weight] = [placeOf(entry) as Address, weightOf(entry)];
     const known = this.#instances.get(entry.instance);
     if (known?.host === host && known.weight === weight) return known;
     const address = made(addressRecord(host, this.#ttl));
     const others = entry.instance.taggedAddresses
-      .filter((tagged) => LAN_TAGS.includes(tagged.tag) && tagged.address !== "")
-      .map((tagged) => made(addressRecord(tagged.address, this.#ttl)))
+      .flatMap((tagged) => (LAN_TAGS.includes(tagged.tag) && hostIn(tagged.address)) || [])
+      .map((other) => made(addressRecord(other, this.#ttl)))
       .filter(({ record }) => record.type !== address.record.type && record.host === undefined);
     const addresses = address.record.host === undefined ? [address, ...others] : [address];
-    const fresh = { host, weight, address, addresses, service: undefined };
+    const fresh = { host, port, weight, address, addresses, service: undefined };
     this.#instances.set(entry.instance, fresh);
     return fresh;
   }
@@ -99,10 +102,10 @@ export class ServiceRecords {
   #serviceOf(entry: ServiceEntry): Made {
     const known = this.#ofInstance(entry);
     if (known.service !== undefined) return known.service;
-    const { id, node, port } = entry.instance;
-    const target = this.#targetOf(entry, known.address.record);
+    const { id, node } = entry.instance;
+    const target = this.#targetOf(entry, known);
     const record = serviceRecord(
-      { port, target, weight: known.weight },
+      { port: known.port, target, weight: known.weight },
       this.#ttl,
       `${node}/${id}`,
     );
@@ -110,8 +113,9 @@ export class ServiceRecords {
     return known.service;
   }
 
-  #targetOf(entry: ServiceEntry, { bytes, type }: DnsRecord): string {
-    if (type === TYPES.CNAME) return addressOf(entry).replace(/\.$/, "");
+  #targetOf(entry: ServiceEntry, { address, host }: OfInstance): string {
+    const { bytes, type } = address.record;
+    if (type === TYPES.CNAME) return host.replace(/\.$/, "");
     const { name } = entry.node;
     // c-ares refuses a whole answer in which one name has a space.
     if (entry.instance.address === "" && !name.includes(" ")) return `${name}.node.${this.#suffix}`;

@@ -1,6 +1,7 @@
 /** What the names of the registry mean. It asks nobody else: other names are refused. */
 import { formatIp } from "@caucus/base";
 import { type Catalog, foldCase, type Registry } from "@caucus/registry";
+import { hostIn } from "@caucus/registry/internal";
 import type { DnsRecord } from "./dns-record.ts";
 import { below } from "./dotted-names.ts";
 import type { Query } from "./query.ts";
@@ -170,7 +171,8 @@ export class Zone {
       const longer = below(registry.catalog().nodes(), (each) => each.name, name);
       return longer.some((each) => this.#visible.hasNode(each.name)) ? [] : undefined;
     }
-    if (type !== TYPES.TXT) return matching(addressRecord(node.address, ttl), type);
+    const host = hostIn(node.address);
+    if (type !== TYPES.TXT) return host ? matching(addressRecord(host, ttl), type) : [];
     const texts = node.meta.map(([key, value]) => `${key}=${value}`);
     return byRank(
       texts.map((text) => recordOf({ name: ".", type: "TXT", ttl, data: pieces(text) }, text)),
@@ -188,6 +190,7 @@ export class Zone {
     if (type !== TYPES.NS) return [];
     const records = this.#visible
       .entries(MEMBERS)
+      .filter(({ node }) => hostIn(node.address) === node.address)
       .slice(0, 3)
       .map(({ node }) => {
         const data = `${node.name}.node.${this.#suffix}`;

@@ -17,7 +17,7 @@ import { Responder } from "../src/responder.ts";
 import { UdpSockets } from "../src/udp-sockets.ts";
 import { Zone } from "../src/zone.ts";
 
-const world = new SmallWorld();
+const world = new SmallWorld(13);
 const [a1, a2] = [
   world.start(
     "a1",
@@ -77,6 +77,10 @@ before(async () => {
   await register(a1, { service: "dual", address: "192.0.2.7", taggedAddresses });
   await register(a1, { service: "shop.eu", address: "192.0.2.8" });
   await register(a1, { service: "api_gateway", id: "caucus-announced" });
+  await register(a1, { service: "url", address: "grpc://192.0.2.9:9000", tags: ["a"] });
+  await register(a2, { service: "url", address: "unix:///run/a.sock", tags: ["a", "b"] });
+  await register(a1, { service: "net", address: "http://db.example.test/", port: 80 });
+  await register(a1, { service: "text", address: "x".repeat(1_000) });
   for (let at = 1; at <= 60; at++)
     await register(a1, { service: "many", id: `m${at}`, address: `10.1.0.${at}`, port: 80 });
   server = await serve(a1);
@@ -293,6 +297,19 @@ test("an alias within the zone is followed to its addresses, and a loop ends", a
     additionals.map((record) => `${record.name} ${lines([record])}`),
     ["main.service.dc1.consul A 10.0.0.1"],
   );
+});
+
+test("V27: an address that is no host gives the host in it, or leaves its instance out", async () => {
+  for (const name of ["url", "a.url"])
+    assert.equal(await ask(`${name}.service.consul`), "NOERROR, A 192.0.2.9");
+  assert.match(
+    await ask("url.service.consul", "SRV"),
+    /^NOERROR, 1 1 9000 c0000209.addr.dc1.consul$/,
+  );
+  assert.equal(await ask("net.service.consul"), "NOERROR, CNAME db.example.test");
+  assert.match(await ask("9.2.0.192.in-addr.arpa", "PTR"), /url.service/);
+  for (const name of ["text", "b.url"])
+    assert.equal(await ask(`${name}.service.consul`, "SRV"), "NXDOMAIN, SOA");
 });
 
 test("tagged addresses, ANY, names on the way, unknown addresses and DO are as resolvers expect", async () => {

@@ -129,7 +129,7 @@ class HttpApplicant implements Applicant {
       refuseUncertified(this.#port, request, reply) ??
       nameCluster(config.service, request, reply) ??
       guardAgainstBrowsers(config.corsOrigins, request, reply) ??
-      refuseForeignHost(server.hostNames, request, reply) ??
+      refuseForeignHost(server, request, reply) ??
       relays?.upgrade(request, reply) ??
       keepExtraPlaceFree(connections, request, reply) ??
       etcdProbe?.(reply) ??

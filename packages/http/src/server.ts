@@ -30,6 +30,7 @@ import { formatSchemaErrors } from "./errors/schema-error.ts";
 import { forwardRoutes } from "./forward-routes.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
 import { declareHttpSeries } from "./hooks/http-series.ts";
+import { noteRefusedRegistrations } from "./hooks/refused-registrations.ts";
 import { type DeclaredRoute, RouteTable } from "./hooks/route-table.ts";
 import {
   type HttpAddress,
@@ -158,7 +159,9 @@ export async function createHttpServer(
     async listen(host, port) {
       if (config.healthAddress !== undefined) await health.listen(config.healthAddress, serve);
       try {
-        return await listen(app, config, host, port);
+        const bound = await listen(app, config, host, port);
+        for (const each of [bound, health.address]) if (each) server.hostNames.listensOn(each);
+        return bound;
       } catch (thrown) {
         health.close();
         throw thrown;
@@ -260,6 +263,7 @@ async function registerRoutes(
   compileSchemasOnDemand(app);
   acceptJsonBodies(app, config.slices);
   addErrorHook(app, config.logger);
+  noteRefusedRegistrations(app, server);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
   forwardRoutes(app, context.forwarder);
   holdToDeclarations(app);

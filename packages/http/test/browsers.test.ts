@@ -188,6 +188,35 @@ test("H26: a name may end with a dot, in a request and among the known ones", as
   }
 });
 
+test("H26: only a listener beyond loopback takes the names that public DNS gives to nobody", async () => {
+  const ofPrivate = [
+    "consul:8500",
+    "consul.service.consul",
+    "host.docker.internal.",
+    "a.b.svc.cluster.local",
+  ];
+  const ofPublic = ["consul.example", "xinternal.example", "a.xconsul", "printer.local"];
+  for (const [listener, status] of [
+    ["127.0.0.1", "421"],
+    ["0.0.0.0", "200"],
+  ] as const) {
+    const server = await createHttpServer({ service: createFakeKvService() });
+    const { port } = await server.listen(listener, 0);
+    const statusOf = async (host: string) => {
+      const request = `GET /livez HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`;
+      return (await say({ host: "127.0.0.1", port }, [request])).slice(9, 12);
+    };
+    try {
+      for (const host of ofPrivate) assert.equal(await statusOf(host), status, host);
+      for (const host of ofPublic) assert.equal(await statusOf(host), "421", host);
+      const { body } = await server.inject("/api/auth/refusals");
+      assert.match(body, /--http-hosts consul.example[^}]*"action":"a host name"/);
+    } finally {
+      await server.close();
+    }
+  }
+});
+
 test("H26: a request with two Host headers is refused, one of HTTP/1.0 without any is not", async () => {
   const server = await createHttpServer({ service: createFakeKvService() });
   const address = await server.listen("127.0.0.1", 0);

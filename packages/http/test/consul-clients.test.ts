@@ -109,7 +109,7 @@ test("the service that a node announces is listed only once somebody has chosen 
   await eventually("it is registered", () => registry.available("api_gateway").length > 0);
   const node = await json(`catalog/node/${registry.nodeName}`);
   for (const listed of [await json("catalog/services"), node.Services])
-    assert.deepEqual(Object.keys(listed), ["caucus"]);
+    assert.deepEqual(Object.keys(listed), []);
   assert.deepEqual(await json("agent/services"), {});
   assert.deepEqual(await json("health/service/api_gateway"), []);
   const { gossip } = one.node;

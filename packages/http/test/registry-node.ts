@@ -4,7 +4,7 @@ import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import type { ConsulOptions } from "@caucus/consul/internal/options";
 import { KNOWN_STATE_LEVEL, type RunningNode, startNode } from "@caucus/node";
-import { type RunningRegistry, startRegistry } from "@caucus/registry";
+import { type Registration, type RunningRegistry, startRegistry } from "@caucus/registry";
 import { type Api, createApi } from "./api.ts";
 
 export interface RegistryNode extends AsyncDisposable {
@@ -17,6 +17,7 @@ export interface RegistryNode extends AsyncDisposable {
 export async function startRegistryNode(
   consul: ConsulOptions = {},
   stateLevel: number = KNOWN_STATE_LEVEL,
+  services: readonly Registration[] = [],
 ): Promise<RegistryNode> {
   const node = await startNode({
     ...{ label: 1, rpcAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:1", storage: "memory" },
@@ -25,7 +26,7 @@ export async function startRegistryNode(
   });
   const { gossip, metrics, service } = node;
   await service.initialize();
-  const options = { nodeMeta: [["rack-id", "r1"]] } as const;
+  const options = { nodeMeta: [["rack-id", "r1"]], services } as const;
   const running = startRegistry(
     { kind: "member", node },
     gossip as NonNullable<typeof gossip>,

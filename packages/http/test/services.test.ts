@@ -325,7 +325,12 @@ test("H22: the metrics of the registry are documented, and count what the lists 
     pairs(text, /^# TYPE (caucus_registry_\w+) (\w+)/gm),
     pairs(page, /^\| `(caucus_registry_\w+)` \| (\w+)/gm),
   );
-  const { services } = await call("GET /api/services");
+  const { services: listed } = await call("GET /api/services");
+  const services = [
+    ...listed,
+    await call("GET /api/services/caucus"),
+    await call("GET /api/services/api_gateway"),
+  ];
   for (const status of ["passing", "critical"] as const) {
     const sum = services.reduce((total, service) => total + service[status], 0);
     assert.ok(text.includes(`caucus_registry_instances{status="${status}"} ${sum}\n`), status);

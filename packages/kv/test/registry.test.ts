@@ -16,6 +16,7 @@ import {
   readRegistryEvent,
   readRegistryHead,
   readRegistryNode,
+  registrationProblem,
 } from "../src/registry.ts";
 import { HEAD_RECORD } from "../src/wire/registry-codec.ts";
 import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
@@ -175,16 +176,88 @@ test("a check that follows redirects is stored at level 9, and others stay witho
   assert.deepEqual(readInstance(state, "a", "w")?.checks, checks);
 });
 
+test("V27: what Consul takes beyond hosts, 16 KiB and 14 days needs level 13", () => {
+  const url = "grpc://127.0.0.1:9000";
+  const tags = Array(300).fill("x".repeat(400));
+  const far = { name: "far", address: url, meta: [], gossipName: "", session: "", owner: "" };
+  const entry = { kind: "register-entry", node: "a", external: undefined, checks: [] } as const;
+  const { registration } = register("a", "w", "web", { address: url });
+  const commands: RegistryCommand[] = [
+    register("a", "w", "web", { address: "host:9100" }),
+    register("a", "w", "web", { taggedAddresses: [{ tag: "grpc", address: url, port: 1 }] }),
+    register("a", "w", "web", { tags }),
+    register("a", "w", "web", { checks: [ttl("c", { removeAfterMs: 720 * 3_600_000 })] }),
+    register("a", "w", "web", { checks: [ttl("c", { failuresToFail: 5_000 })] }),
+    { kind: "claim-node", definition: far, ifVersion: 0 },
+    { ...entry, instance: { registration, replaces: "" } },
+    { ...entry, node: "far", external: far, instance: undefined },
+  ];
+  for (const command of commands) {
+    const outcomes = [12, 13].map((level) => {
+      const secured = new SecuredState(level);
+      secured.outcome(ROOT, claim("a"));
+      return secured.outcome(ROOT, command).replace(/:.*/, "");
+    });
+    assert.deepEqual(outcomes, ["state-level", "ok"], JSON.stringify(command).slice(0, 200));
+  }
+  // No list may be longer than its decoder takes.
+  const many = register("a", "w", "web", { tags: Array(16_385).fill("") });
+  assert.match(registrationProblem(many.registration) ?? "", /number of tags/);
+});
+
+test("V27: below level 13, checks can't take an instance beyond 16 KiB either", () => {
+  const check = ttl("c", { notes: "x".repeat(9_000) });
+  const subject = { node: "a", id: "w", service: "web" };
+  for (const command of [
+    {
+      kind: "set-check",
+      ...subject,
+      checkId: "d",
+      check: { ...check, id: "d", notes: "y".repeat(7_000) },
+    },
+    { ...register("a", "w", "web", { tags: ["x".repeat(9_000)] }), keepsChecks: true },
+  ] as const) {
+    const outcomes = [12, 13].map((level) => {
+      const secured = new SecuredState(level);
+      secured.outcome(ROOT, claim("a"));
+      secured.outcome(
+        ROOT,
+        register("a", "w", "web", { tags: ["x".repeat(900)], checks: [check] }),
+      );
+      return secured.outcome(ROOT, command);
+    });
+    assert.match(outcomes.join(), /^invalid: an instance must take at most 16384 bytes.*,ok$/);
+  }
+});
+
+test("K124: the pages of the largest instances stay far below what an agent takes", () => {
+  const secured = new SecuredState(13);
+  secured.outcome(ROOT, claim("a"));
+  const tags = Array(8).fill("x".repeat(16_000));
+  for (let at = 0; at < 40; at++) secured.outcome(ROOT, register("a", `w${at}`, "web", { tags }));
+  let large = 0;
+  for (let page = readFeedPage(secured.state, FEED_START); page !== undefined; ) {
+    assert.ok(FEED_PAGE.encode(page).length < 512 * 1_024);
+    large += page.rows.filter(({ value }) => (value?.length ?? 0) > 128_000).length;
+    page = page.head ? undefined : readFeedPage(secured.state, page.next);
+  }
+  assert.equal(large, 40);
+});
+
 test("bad registrations are refused with the cause, and change nothing", () => {
-  const { head, run } = registry(claim("a"));
+  const secured = new SecuredState(13);
+  const run = (command: RegistryCommand) => secured.outcome(ROOT, command);
+  const head = () => readRegistryHead(secured.state);
+  run(claim("a"));
   const cases: [Partial<Registration>, RegExp][] = [
     [{ service: "a\nb" }, /control characters/],
     [{ service: ".." }, /no URL can name/],
     [{ port: 65_536 }, /port must be an integer from 0 to 65535/],
     [{ address: "0.0.0.0" }, /others can reach/],
-    [{ address: "10.0.0.1:80" }, /without a port/],
+    [{ address: "[::]" }, /others can reach/],
+    [{ address: "x".repeat(1_025) }, /1 to 1024 bytes/],
     [{ meta: [["a b", ""]] }, /a key in meta/],
-    [{ tags: Array(20).fill("x".repeat(1_000)) }, /at most 16384 bytes/],
+    [{ tags: Array(140).fill("x".repeat(1_000)) }, /at most 131072 bytes/],
     [{ checks: [ttl("c"), ttl("c")] }, /two checks/],
     [{ checks: Array.from({ length: 17 }, (_, at) => ttl(`c${at}`)) }, /at most 16 checks/],
     [{ checks: [ttl("c", { type: "http", timeoutMs: 1, target: "file:///etc" })] }, /http:\/\//],

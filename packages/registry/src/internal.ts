@@ -3,9 +3,11 @@
 export type { AclRights } from "@caucus/kv/internal";
 export { checksProblem, INTERVAL_MS_MIN, nodeChecksMax, TIME_MS_MAX } from "@caucus/kv/internal";
 export { nodeProblem } from "@caucus/kv/registry";
-export { isImplicit, isOfMember } from "./core/announced.ts";
+export { isImplicit, isOwnApi, MEMBERS } from "./core/announced.ts";
 export { nodeNameOf } from "./core/definitions.ts";
 export { aclIn, mayReadGossiper, probingNodeOf } from "./core/grants.ts";
+export { listedService } from "./core/listed-services.ts";
+export { hostIn, placeOf } from "./core/places.ts";
 export { factsOf, metaOfFacts } from "./core/presence/fleet-agents.ts";
 export { FLEET_RENEW_EVERY_MS } from "./core/presence/presences.ts";
 export { entriesOfName, registeredName } from "./core/servers-alias.ts";

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { CaucusError, type Logger, parseAddress } from "@caucus/base";
-import { ANONYMOUS } from "@caucus/kv/internal";
+import { ANONYMOUS, isHost } from "@caucus/kv/internal";
 import {
   type Check,
   type NodeDefinition,
@@ -263,9 +263,10 @@ function declaredBy(
 
 /** Empty for an address that nobody could use, which gossip lets a node announce. */
 function instanceAt(service: string, id: string, at: string, meta: Pairs = []): Registration[] {
-  const { host: address, port } = parseAddress(at) ?? {};
+  const { host: address = "", port } = parseAddress(at) ?? {};
   const registration = newRegistration({ service, id, address, port, meta, isDeclared: true });
-  return registrationProblem(registration) === undefined ? [registration] : [];
+  const isUsable = address === "" || isHost(address);
+  return isUsable && registrationProblem(registration) === undefined ? [registration] : [];
 }
 
 function witnessOf(gossip: GossipService | undefined): Witness {

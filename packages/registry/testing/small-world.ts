@@ -25,10 +25,12 @@ export class SmallWorld {
   #waiting: (() => void)[] = [];
   #hear: (nodes: readonly string[]) => void = () => {};
   #sessions = 0;
+  readonly #level: number;
 
-  constructor() {
+  constructor(level: number = 11) {
+    this.#level = level;
     for (const kind of ["report-state-level", "raise-state-level"] as const) {
-      this.write({ kind, level: 11, members: ["a"] });
+      this.write({ kind, level, members: ["a"] });
     }
     this.timers = {
       nowMs: () => this.#nowMs,
@@ -65,7 +67,7 @@ export class SmallWorld {
   ): Registry {
     this.rumours.set(name, { name, state: "live", failing: "" });
     const leadership = {
-      ...{ term: () => this.term, stateLevel: () => 11, dateMs: () => 1e12 + this.#nowMs },
+      ...{ term: () => this.term, stateLevel: () => this.#level, dateMs: () => 1e12 + this.#nowMs },
       write: async (command: Command) => this.write(command),
       onRenewals: (hear: (nodes: readonly string[]) => void) => {
         this.#hear = hear;

@@ -47,6 +47,7 @@ export {
 export {
   hasCertificate,
   OF_REGISTRY,
+  REGISTERS,
   registryOf,
   sourceOf,
   userOf,

@@ -14,6 +14,7 @@ import { Admission } from "./admission/admission.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
 import { Authenticator } from "./auth/authenticator.ts";
+import { ClientMistakes } from "./auth/client-mistakes.ts";
 import { followExpiry } from "./auth/credential-expiry.ts";
 import { Passwords } from "./auth/passwords.ts";
 import { type RequestContext, STOPPING } from "./context/request-context.ts";
@@ -53,6 +54,8 @@ export class Server {
   /** Undefined without an audit log. */
   readonly auditor: Auditor | undefined;
   readonly refusals: AccessRefusals;
+  /** @internal */
+  readonly mistakes: ClientMistakes;
   /** Undefined except on a member with a secret. */
   readonly passwords: Passwords | undefined;
   readonly locks: LockWaits;
@@ -75,6 +78,7 @@ export class Server {
     this.lane = new ProbeLane(slices);
     this.auditor = audit && new Auditor(audit);
     this.refusals = new AccessRefusals(this.auditor);
+    this.mistakes = new ClientMistakes(this.refusals, logger);
     this.locks = new LockWaits(this.service, (work) =>
       this.waits.whileLed(undefined, { leaderlessMsMax: ELECTION_WAIT_MS }, work),
     );

@@ -32,7 +32,7 @@ const LEFT_OUT: readonly (readonly [path: RegExp, why: string])[] = [
   [/^(namespace|partition|peering|exported-service)s?\b/, NO_SCOPES],
   [/^agent\/join\//, "agent/join is not supported; start the node with --seed"],
   [/^agent\/metrics\b/, "agent/metrics is not supported; use /metrics/prometheus"],
-  [/^agent\/(monitor|host|version)$/, "this route of Consul's agent is not supported"],
+  [/^agent\/monitor$/, "agent/monitor is not supported; read the node's log"],
   [/^internal\//, "Consul's internal routes are not supported"],
 ];
 

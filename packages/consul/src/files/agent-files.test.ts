@@ -84,7 +84,6 @@ test("V21: a mistake names its file, and makes its instance critical, or the nod
     [web("port = 70000"), /port must be/, "web"],
     [web("port = 1 Port = 2"), /given again/, "web"],
     [web('kind = "typcal"'), /Kind must be/, "web"],
-    [web('address = "h:1" port = 2'), /has the port 1/, "web"],
     [web("check {}"), /is empty/, ""],
     [web('"//" = "ours" _comment = "x"'), /is unknown/, ""],
     [web('description { ttl = "1h" }'), /is unknown/, "web"],
@@ -130,9 +129,9 @@ test("V21: whichever character of a file is lost, both checks are kept, or somet
   }
 });
 
-test("a port in an address becomes the port of the instance", () => {
+test("V27: an address stays as it is written", () => {
   const [web] = read('service { name = "web" address = "[::1]:81" }').services;
-  assert.deepEqual([web?.address, web?.port], ["::1", 81]);
+  assert.deepEqual([web?.address, web?.port], ["[::1]:81", 0]);
 });
 
 test("V21: checks with one id make nothing critical, and only one that could never pass is replaced", () => {
@@ -172,9 +171,8 @@ test("V21: what Consul takes and has a safe reading is no mistake", () => {
       { tags: [""], meta: { a: "" } },
     ],
     [{ port: 1, Port: 1 }, { port: 1 }],
-    [{ address: "[::1]" }, { address: "::1" }],
     [{ address: "0.0.0.0" }, {}],
-    [{ address: "[::]:81" }, { port: 81 }],
+    [{ address: "[::]" }, {}],
     [{ check: { ...probe, header: [], timeout: "-1s", status: "Passing" } }, { check: probe }],
     [
       {

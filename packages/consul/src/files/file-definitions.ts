@@ -1,6 +1,6 @@
 /** Reads one service or check of a file: first into the form that the HTTP API takes, then like a request. */
 import { isDeepStrictEqual } from "node:util";
-import { parseAddress, parseIp } from "@caucus/base";
+import { parseIp } from "@caucus/base";
 import { type Check, newCheck, type Registration, registrationProblem } from "@caucus/registry";
 import { checksProblem, TIME_MS_MAX } from "@caucus/registry/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
@@ -24,7 +24,7 @@ const UNUSABLE: ReadonlyMap<string, RegExp> = new Map([
   ["timeout", /^-/],
   ["deregistercriticalserviceafter", /^-/],
 ]);
-/** How many results in a row a check of the registry can wait for. */
+/** How many results in a row a check can wait for at any state level. */
 const RESULTS_MAX = 1_000;
 
 export interface FileReport {
@@ -70,7 +70,7 @@ export function serviceIn(block: HclBlock, report: FileReport): Registration | u
     return check;
   });
   if (read.length < checks.length) report.harmlessMistake("a check is empty");
-  const service = withHostAsAddress(registration, report);
+  const service = withReachableAddress(registration, report);
   const problem = registrationProblem(service);
   if (problem !== undefined) throw invalid(problem);
   return { ...service, checks: read };
@@ -171,18 +171,15 @@ function checkObjectOf(block: HclBlock, report: FileReport): object {
   return id === undefined ? others : { CheckID: id, ...others };
 }
 
-/** Consul stores any text as an address. Here it must be a host, since DNS answers with it. */
-function withHostAsAddress(service: Registration, { warn }: FileReport): Registration {
-  const { address: given } = service;
-  const { host = given, port } = parseAddress(given) ?? parseAddress(`${given}:0`, 0) ?? {};
-  if (port && service.port !== 0 && service.port !== port)
-    throw invalid(`address has the port ${port}, but port is ${service.port}`);
-  const isAny = parseIp(host)?.every((octet) => octet === 0) === true;
-  if (isAny) warn(`the address ${quote(given)} is replaced by that of the node`);
-  return { ...service, address: isAny ? "" : host, port: port || service.port };
+/** Consul takes the address of all interfaces in a file, though not in a request. */
+function withReachableAddress(service: Registration, { warn }: FileReport): Registration {
+  const { address } = service;
+  if (!parseIp(address.replace(/^\[(.*)\]$/, "$1"))?.every((octet) => octet === 0)) return service;
+  warn(`the address ${quote(address)} is replaced by that of the node`);
+  return { ...service, address: "" };
 }
 
-/** Consul has no upper limits for these. */
+/** More would need state level 13, and a file must work at any level. */
 function withinLimits(check: Check, { warn }: FileReport): Check {
   const limited = {
     ...check,

@@ -10,7 +10,7 @@ import {
   type RegistryNode,
   worstOf,
 } from "@caucus/registry";
-import { isImplicit, isOfMember } from "@caucus/registry/internal";
+import { isOwnApi } from "@caucus/registry/internal";
 import {
   invalid,
   OF_REGISTRY,
@@ -45,9 +45,7 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
       call,
       config,
       SERVICE_SHAPE,
-      instances
-        .filter((each) => !isImplicit(each) && !isOfMember(each))
-        .map((each) => [each.id, serviceBody(each)]),
+      instances.filter((each) => !isOwnApi(each)).map((each) => [each.id, serviceBody(each)]),
     );
   });
   routes.add("GET agent/checks", { ...OF_REGISTRY, takes: ["filter"] }, async (call) => {

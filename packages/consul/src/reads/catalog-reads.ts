@@ -1,6 +1,7 @@
 /** `GET /v1/catalog/…`: what is registered, whatever its health. */
 
 import type { ServiceEntry } from "@caucus/registry";
+import { listedService } from "@caucus/registry/internal";
 import { OF_REGISTRY } from "@caucus/server/internal/http";
 import type { ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import {
@@ -39,7 +40,7 @@ export function registerCatalogReads(routes: ConsulRoutes, context: ConsulContex
       const names = catalog.serviceNames().filter((name) => acl || may(name));
       return tagsOf(
         scene,
-        names.map((name) => catalog.service(name).entries),
+        names.map((name) => listedService(catalog, name).entries),
       );
     },
   });

@@ -1,4 +1,5 @@
 /** The nodes themselves: `agent/self`, `agent/members` and `status/…`. */
+import { arch, freemem, platform, totalmem } from "node:os";
 import { parseAddress } from "@caucus/base";
 import { aclAllows, spellingOf } from "@caucus/kv/internal";
 import { type GossipedNode, type NodeStatus, toHave } from "@caucus/node";
@@ -20,6 +21,15 @@ import {
 import { nodeIdOf } from "./records.ts";
 
 const STATUS_NUMBERS = { unknown: 0, live: 1, left: 3, dead: 4 } as const;
+/** Caucus does not speak Serf, but clients require its versions, so these are the ones that Consul reports. */
+const PROTOCOLS = {
+  ProtocolMin: 1,
+  ProtocolMax: 5,
+  ProtocolCur: 2,
+  DelegateMin: 2,
+  DelegateMax: 5,
+  DelegateCur: 4,
+} as const;
 
 export function registerClusterReads(routes: ConsulRoutes, context: ConsulContext): void {
   const { config, node } = context;
@@ -68,7 +78,26 @@ export function registerClusterReads(routes: ConsulRoutes, context: ConsulContex
       Coord: {},
     };
   });
+  registerMachineReads(routes, context);
   registerNodeLists(routes, context);
+}
+
+/** Clients ask these to find out whether a node answers. */
+function registerMachineReads(routes: ConsulRoutes, { config, node }: ConsulContext): void {
+  routes.add("GET agent/host", OF_REGISTRY, async (call) => {
+    await requireAcl(call, config, { resource: "operator", access: "read" });
+    return {
+      Host: { os: platform(), kernelArch: arch() },
+      Memory: { total: totalmem(), available: freemem() },
+      CollectionTime: Date.now() * 1e6,
+      Errors: null,
+    };
+  });
+  routes.add("GET agent/version", OF_REGISTRY, async () => ({
+    SHA: `caucus-${node.status().version}`,
+    HumanVersion: config.consul.version,
+    FIPS: "",
+  }));
 }
 
 function registerNodeLists(routes: ConsulRoutes, { config, node }: ConsulContext): void {
@@ -127,18 +156,22 @@ export function namedMembers(config: ConsulConfig): (readonly [string, GossipedN
 }
 
 function memberBody(
-  { id, label, state, version = "" }: GossipedNode,
+  { id, label, rpcAddress = "", state, version = "" }: GossipedNode,
   name: string,
   dc: string,
 ): object {
   const { host = "", port = 0 } = parseAddress(id.gossip_advertise_addr, 0) ?? {};
   const role = label === undefined ? "node" : "consul";
+  const tags = { role, dc, segment: "", id: nodeIdOf(foldCase(name)), build: version };
+  // Clients find the leader by comparing `Addr` and this port with `status/leader`.
+  const raft = parseAddress(rpcAddress);
   return {
     Name: name,
     Addr: host,
     Port: port,
     Status: STATUS_NUMBERS[state],
-    Tags: { role, dc, segment: "", id: nodeIdOf(foldCase(name)), build: version, vsn: "2" },
+    Tags: { ...tags, vsn: "2", vsn_min: "2", vsn_max: "3", port: raft && String(raft.port) },
+    ...PROTOCOLS,
   };
 }
 

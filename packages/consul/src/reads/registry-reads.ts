@@ -10,7 +10,7 @@ import {
   type ServiceEntry,
   type Topic,
 } from "@caucus/registry";
-import { entriesOfName, isImplicit, registeredName } from "@caucus/registry/internal";
+import { entriesOfName, isImplicit, isOwnApi, registeredName } from "@caucus/registry/internal";
 import { invalid, OF_REGISTRY, registryOf, sendLong, userOf } from "@caucus/server/internal/http";
 import { OF_BLOCKING, type Query } from "../calls/query.ts";
 import type { ConsulContext } from "../calls/routes.ts";
@@ -260,7 +260,7 @@ export function indexOfNode(scene: Scene): number {
 export function seenEntries({ catalog, may }: Scene, node: RegistryNode): readonly ServiceEntry[] {
   return catalog
     .entriesOf(node.name)
-    .filter(({ instance }) => may(instance.service) && !isImplicit(instance));
+    .filter(({ instance }) => may(instance.service) && !isOwnApi(instance));
 }
 
 /** Apart from tokens of Consul, a node is shown to whoever may discover one of its instances. */

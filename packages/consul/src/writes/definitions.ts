@@ -14,7 +14,7 @@ import { NODE_MAINTENANCE, PRESENCE_CHECK, SERVICE_MAINTENANCE } from "../reads/
 import { Fields, textsOf } from "./fields.ts";
 
 /** As JSON, a definition takes several times the bytes that the registry allows it. */
-export const DEFINITION_BYTES_MAX: number = 128 * 1_024;
+export const DEFINITION_BYTES_MAX: number = 512 * 1_024;
 
 const STATUSES: readonly string[] = ["passing", "warning", "critical"] satisfies CheckStatus[];
 
@@ -62,7 +62,7 @@ export function readService(
     warningWeight: weights?.number("Warning"),
     allowsTagOverride: fields.boolean("EnableTagOverride"),
     taggedAddresses: fields.entries("TaggedAddresses").flatMap(([tag, value]) => {
-      const place = new Fields("a tagged address", value);
+      const place = new Fields("a tagged address", value ?? {});
       const tagged = { tag, address: place.text("Address"), port: place.number("Port") };
       place.finish();
       return tagged.address === "" ? [] : [tagged];
@@ -145,9 +145,13 @@ function readProbe(fields: Fields): Pick<Check, "type"> & Partial<Check> {
   return { ...given, ...request, timeoutMs: type === "ttl" ? 0 : timeoutMs };
 }
 
-/** As in Go, a target without a host means this one, and the path of a URL may have spaces. */
+/**
+ * As in Go, a target without a host means this one, and the path of a URL may have spaces. Clients whose
+ * address is a URL make their `host:port` of it, so a scheme there is dropped.
+ */
 function targetOf(given: string, type: Check["type"]): string {
-  if (type !== "http") return given.replace(/^:(?=\d)/, "localhost:");
+  if (type !== "http")
+    return given.replace(/^[a-z][\w+.-]*:\/\//i, "").replace(/^:(?=\d)/, "localhost:");
   return given
     .replace(/^(https?:\/\/):(?=\d+(?:[/?#]|$))/i, "$1localhost:")
     .replace(/(?<=[^/]\/)[^/].*/s, (path) => path.replaceAll(" ", "%20"));

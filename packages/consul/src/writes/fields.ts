@@ -64,7 +64,10 @@ export class Fields {
   }
 
   pairs(name: string): Pairs {
-    return this.entries(name).map(([key, value]) => [key, textOf(`a value in ${name}`, value)]);
+    return this.entries(name).map(([key, value]) => [
+      key,
+      textOf(`a value in ${name}`, value ?? ""),
+    ]);
   }
 
   object(name: string): Fields | undefined {
@@ -131,7 +134,7 @@ function listOf(name: string, value: unknown): readonly unknown[] {
 }
 
 export function textsOf(name: string, value: unknown): string[] {
-  return listOf(name, value).map((each) => textOf(`an element of ${name}`, each));
+  return listOf(name, value).map((each) => textOf(`an element of ${name}`, each ?? ""));
 }
 
 function textOf(name: string, value: unknown): string {

@@ -19,7 +19,7 @@ export const HTTP_SCHEMA = {
   },
   httpHosts: {
     type: "host-list",
-    doc: "Names that clients use for this node in URLs, besides localhost, IP addresses and the names in its own addresses. Requests for other names get 421, which protects against DNS rebinding.",
+    doc: "Names that clients use for this node in URLs, besides localhost, IP addresses and the names in its own addresses. A listener beyond loopback also accepts names without a dot, and those below .consul, .internal and .cluster.local. Requests for other names get 421, which protects against DNS rebinding.",
   },
   corsOrigins: {
     type: "origin-list",

@@ -9,7 +9,7 @@ import { useSession } from "../parts/session.ts";
 import { every, type Live, pause, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, number } from "../parts/words.ts";
-import { ANNOUNCED_ID, DEFAULT_SERVICE, serviceLister } from "./announced.ts";
+import { ANNOUNCED_ID, DEFAULT_SERVICE } from "./announced.ts";
 import { InstanceView } from "./instance-view.tsx";
 import { hasText, matching, withAllTags } from "./search.ts";
 import { ServiceHistory, useHistory } from "./service-history.tsx";
@@ -21,10 +21,9 @@ const INSTANCES_EVERY_MS = 30_000;
 
 function useServices(find: string): Live<readonly ServiceSummary[]> {
   const { client } = useSession();
-  const list = useMemo(() => serviceLister(client), [client]);
   return useLive<readonly ServiceSummary[]>(
     async (signal, before) => {
-      const listed = await list(signal);
+      const listed = await client.services.list({ signal });
       return find === "" ? listed : await withAllTags(client, listed, before, signal);
     },
     every(EVERY_MS),

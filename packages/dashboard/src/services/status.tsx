@@ -50,5 +50,10 @@ export function metaTags(meta: ServiceInstance["meta"]): VNode | undefined {
 }
 
 export function addressText({ address, port }: ServiceInstance): string {
-  return port === 0 ? address : `${address.includes(":") ? `[${address}]` : address}:${port}`;
+  if (port === 0) return address;
+  if (/^[\w.-]+$/.test(address)) return `${address}:${port}`;
+  // Any other address than a host, such as a URL, is shown as it was given.
+  return /^[\da-f.]*(:[\da-f.]*){2,}$/i.test(address)
+    ? `[${address}]:${port}`
+    : `${address}, port ${port}`;
 }

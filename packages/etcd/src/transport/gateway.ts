@@ -90,8 +90,11 @@ async function pageOf(
   if (url === "/metrics") {
     const { headers, socket } = request;
     // A page whose name leads here sends no Origin with a GET.
-    const foreign = server.hostNames.refusalOf(headers.host);
-    if (foreign !== undefined) return failure(421, 7, `caucus: ${foreign}`);
+    const foreign = server.hostNames.refusalOf(headers.host, socket);
+    if (foreign !== undefined) {
+      server.mistakes.note(socket, { of: "host", why: foreign });
+      return failure(421, 7, `caucus: ${foreign}`);
+    }
     const describe = (): { action: string } => ({ action: "GET /metrics" });
     const { anonymousRole, certificateRole } = parts.config;
     const bearer = bearerIn(headers.authorization);

@@ -83,6 +83,7 @@ export class Port {
     const { logger } = this.#parts.server.config;
     const lost = ({ message }: Error): void => logger.warn(`connection lost: ${message}`);
     const bound = await listenOn(this.#tcp, address, "--etcd-addr", lost);
+    this.#parts.server.hostNames.listensOn(bound);
     // This starts the timer with which Node enforces its timeouts.
     this.#gateway.emit("listening");
     return bound;

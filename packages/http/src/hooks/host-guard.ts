@@ -4,7 +4,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 
 /** H26: refuses requests whose `Host` is not a name of this node. */
 export function refuseForeignHost(
-  names: Server["hostNames"],
+  { hostNames, mistakes }: Server,
   request: FastifyRequest,
   reply: FastifyReply,
 ): FastifyReply | undefined {
@@ -12,8 +12,11 @@ export function refuseForeignHost(
     const detail = "the request must have only one Host header";
     return sendProblem(reply, problemOf("invalid_argument", detail));
   }
-  const refusal = names.refusalOf(request.headers.host);
-  return refusal === undefined ? undefined : sendProblem(reply, problemOf("misdirected", refusal));
+  const { socket } = request.raw;
+  const why = hostNames.refusalOf(request.headers.host, socket);
+  if (why === undefined) return undefined;
+  mistakes.note(socket, { of: "host", why });
+  return sendProblem(reply, problemOf("misdirected", why));
 }
 
 /** Counts the raw headers, because Node keeps only the first `Host` in `headers`. */

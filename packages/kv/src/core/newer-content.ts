@@ -1,7 +1,7 @@
 /** What a command of an older kind may hold only from a later state level on. */
 import type { AuthRecord, AuthTable } from "../model/auth-command.ts";
 import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
-import type { Check } from "../model/registry-record.ts";
+import { type Check, REGISTRY_LIMITS, type Registration } from "../model/registry-record.ts";
 import {
   isServiceVerb,
   OLD_GRANTS_MAX,
@@ -12,7 +12,7 @@ import {
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { KeyCondition, KeyOperation } from "../model/txn.ts";
 import { isPlainName } from "./auth/validate-auth.ts";
-import { TIME_MS_MAX } from "./registry/validate-registry.ts";
+import { instanceSizeProblem, isHost, quoted, TIME_MS_MAX } from "./registry/validate-registry.ts";
 
 export interface NewerContent {
   /** For people. */
@@ -43,6 +43,15 @@ const SPACED_NODE: NewerContent = {
 const LONG_TTL: NewerContent = {
   what: "a time to live of more than 14 days",
   level: STATE_LEVEL.widerRegistry,
+};
+const OLD_RESULTS_MAX = 1_000;
+const PATIENT_CHECK: NewerContent = {
+  what: `a check that waits more than 14 days until a removal, or for more than ${OLD_RESULTS_MAX} results in a row,`,
+  level: STATE_LEVEL.textAddresses,
+};
+const LARGE_INSTANCE: NewerContent = {
+  what: `an instance of more than ${REGISTRY_LIMITS.definitionBytes} bytes`,
+  level: STATE_LEVEL.textAddresses,
 };
 const FLAGGED_KEY: NewerContent = { what: "a key with flags", level: STATE_LEVEL.consul };
 
@@ -82,6 +91,8 @@ export function newerContentOf(command: Command): NewerContent | undefined {
     ].find((newer) => newer !== undefined && newer.level > STATE_LEVEL.passwords);
   }
   const node = registryNodeOf(command);
+  const newest = node === undefined ? undefined : newestInRegistry(command);
+  if (newest !== undefined) return newest;
   if (node?.includes(" ")) return SPACED_NODE;
   if (command.kind === "register-entry" && /[A-Z]/.test(command.node)) return SPELLED_NODE;
   if (node !== undefined && checksOf(command).some(({ intervalMs }) => intervalMs > TIME_MS_MAX))
@@ -89,6 +100,33 @@ export function newerContentOf(command: Command): NewerContent | undefined {
   if (node?.includes("_")) return UNDERSCORED_NODE;
   if (command.kind === "transact" && hasFlags(command)) return FLAGGED_KEY;
   return hasLargeValue(command) ? LARGE_VALUE : undefined;
+}
+
+function newestInRegistry(command: Command): NewerContent | undefined {
+  const registration = registrationIn(command);
+  const text = [
+    command.kind === "claim-node" ? command.definition.address : undefined,
+    command.kind === "register-entry" ? command.external?.address : undefined,
+    registration?.address,
+    ...(registration?.taggedAddresses ?? []).map(({ address }) => address),
+  ].find((address) => address && !isHost(address));
+  if (text !== undefined) {
+    const what = `an address that is no host name or IP address, such as ${quoted(text)},`;
+    return { what, level: STATE_LEVEL.textAddresses };
+  }
+  if (checksOf(command).some(isPatient)) return PATIENT_CHECK;
+  const isLarge = registration && instanceSizeProblem(registration, STATE_LEVEL.registry);
+  return isLarge ? LARGE_INSTANCE : undefined;
+}
+
+function registrationIn(command: Command): Registration | undefined {
+  if (command.kind === "register-instance") return command.registration;
+  return command.kind === "register-entry" ? command.instance?.registration : undefined;
+}
+
+function isPatient(check: Check): boolean {
+  const results = Math.max(check.successesToPass, check.failuresToWarn, check.failuresToFail);
+  return results > OLD_RESULTS_MAX || check.removeAfterMs > TIME_MS_MAX;
 }
 
 function newerInRecord(record: AuthRecord): NewerContent | undefined {

@@ -8,8 +8,11 @@ export const REGISTRY_LIMITS = {
   instancesOfNode: 1_000,
   /** Of one instance or node. */
   checks: 16,
-  /** Of an encoded instance or node, without the output of its checks. */
+  /** Of a tag, an encoded node, or encoded checks without their output. Below state level 13, also of an instance. */
   definitionBytes: 16_384,
+  /** Of an encoded instance, without the output of its checks. */
+  instanceBytes: 131_072,
+  addressBytes: 1_024,
   nameBytes: 256,
   outputBytes: 1_024,
   metaPairs: 64,
@@ -74,7 +77,7 @@ export interface Registration {
   readonly id: string;
   /** Names that differ only in the case of ASCII letters mean one service. */
   readonly service: string;
-  /** Empty: that of the node. */
+  /** Usually a host, but any text from state level 13 on. Empty: that of the node. */
   readonly address: string;
   readonly port: number;
   readonly tags: readonly string[];
@@ -111,7 +114,7 @@ export type NodeState = (typeof NODE_STATES)[number];
 export interface NodeDefinition {
   /** In lower case. A DNS label; that of an external node may have several. */
   readonly name: string;
-  /** An IP address or a host name. */
+  /** An IP address or a host name. That of an external node is any text from state level 13 on. */
   readonly address: string;
   readonly meta: Pairs;
   /** That of an external node is empty, or its name with capitals. */

@@ -71,7 +71,9 @@ export const STATE_LEVEL = {
   datedHistory: 12,
   /** Also 0.6.0: zones, standbys, and a leader that hands over when it limps (N270 to N275). */
   zones: 12,
+  /** 0.8.0: addresses that are any text, larger instances, and checks with Consul's ranges (V27). */
+  textAddresses: 13,
 } as const;
 
 /** The newest state level that this build knows. */
-export const KNOWN_STATE_LEVEL = 12;
+export const KNOWN_STATE_LEVEL = 13;

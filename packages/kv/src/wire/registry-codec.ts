@@ -36,9 +36,11 @@ import {
 
 export const TEXT: Field<string> = textField();
 
-/** No valid definition has a longer list, because each item takes a byte of its size. */
+/** No valid definition has a longer list. */
+export const LIST_ITEMS_MAX = 16_384;
+
 function shortList<Item>(item: Field<Item>): Field<readonly Item[]> {
-  return listOf(item, atMost(16_384, "items", 1));
+  return listOf(item, atMost(LIST_ITEMS_MAX, "items", 1));
 }
 
 export const PAIRS: Field<Pairs> = shortList<Pairs[number]>({

@@ -4,7 +4,7 @@ import type { Pairs, Registration } from "@caucus/kv/registry";
 export const ANNOUNCED_ID = "caucus-announced";
 
 /** The service that a node announces unless `--service` or `/update_service` names one. */
-const DEFAULT_SERVICE = "api_gateway";
+export const DEFAULT_SERVICE = "api_gateway";
 const CHOSEN_KEY = "chosen";
 
 /** Only the default service needs a mark to show that somebody chose it. */
@@ -14,8 +14,8 @@ export function announcedMeta(service: string, shard: number, isChosen: boolean)
 }
 
 /**
- * Whether nobody asked for this instance. Consul's API and DNS leave it out, because their consumers
- * take every listed instance as a target.
+ * Whether nobody asked for this instance. Consul's API, DNS and all lists leave it out, because their
+ * consumers take every listed instance as a target.
  */
 export function isImplicit({ id, meta, service }: Registration): boolean {
   return (
@@ -26,6 +26,8 @@ export function isImplicit({ id, meta, service }: Registration): boolean {
 /** The service, and the id, under which members register their HTTP API. */
 export const MEMBERS = "caucus";
 
-export function isOfMember({ id, isDeclared, service }: Registration): boolean {
-  return isDeclared && id === MEMBERS && service === MEMBERS;
+/** V28: whether a node has registered the instance unasked, with the address of its own API. */
+export function isOwnApi(instance: Registration): boolean {
+  const { id, isDeclared, service } = instance;
+  return isImplicit(instance) || (isDeclared && id === MEMBERS && service === MEMBERS);
 }

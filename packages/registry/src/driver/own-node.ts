@@ -10,13 +10,14 @@ import {
   type RegistryNode,
 } from "@caucus/kv/registry";
 import { isDeclaredCheck } from "../core/definitions.ts";
+import { withHostAsAddress } from "../core/places.ts";
 import { factsTextOf, gossips } from "../core/presence/fleet-agents.ts";
 import { FLEET_RENEW_EVERY_MS, mark, RENEW_EVERY_MS } from "../core/presence/presences.ts";
 import { type AttachedCheck, AttachedChecks } from "./attached-checks.ts";
 import type { Follower } from "./follower.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Timers } from "./ports.ts";
-import { isRegistered, registering } from "./registry-writes.ts";
+import { isRegistered, needsNewestLevel, registering, throwExplained } from "./registry-writes.ts";
 
 /** A node is cut off when it has not been level with its leader for so many renewals. */
 const CONTACT_RENEWALS = 2.5;
@@ -168,7 +169,7 @@ export class OwnNode {
         this.#wake = resolve;
       });
       const error = await this.mend().catch(CaucusError.from);
-      const isLasting = error !== undefined && LASTING.has(error.code);
+      const isLasting = error !== undefined && (LASTING.has(error.code) || needsNewestLevel(error));
       this.#refusal = isLasting ? `the registry refuses this node: ${error.message}` : undefined;
       const { warning } = this;
       if (warning !== undefined && warning !== logged) logger.warn(warning);
@@ -224,7 +225,7 @@ export class OwnNode {
     // One that is refused must not keep out the others.
     const outcomes = await Promise.allSettled(
       commands.map(async ([command, registration]) => {
-        await this.#write(command);
+        await this.#write(command).catch((thrown) => this.#writeOlderForm(command, thrown));
         if (registration !== undefined) registrations.add(registration);
       }),
     );
@@ -281,7 +282,16 @@ export class OwnNode {
 
   async #write(command: RegistryCommand): Promise<void> {
     const { follower, link } = this.#parts;
-    await follower.reach(await link.write(command));
+    const written = link.write(command).catch((thrown) => throwExplained(command, thrown));
+    await follower.reach(await written);
+  }
+
+  /** Service files with `host:port` as an address must go on working below state level 13. */
+  async #writeOlderForm(command: RegistryCommand, refusal: unknown): Promise<void> {
+    if (command.kind !== "register-instance" || !needsNewestLevel(refusal)) throw refusal;
+    const registration = withHostAsAddress(command.registration);
+    if (registration === undefined) throw refusal;
+    await this.#write({ ...command, registration });
   }
 }
 

@@ -1,5 +1,6 @@
 /** What one client can change. Each call resolves once the change is committed, and visible on this node. */
 import { CaucusError } from "@caucus/base";
+import { newerContentOf, STATE_LEVEL } from "@caucus/kv";
 import { aclAllows, spellingOf } from "@caucus/kv/internal";
 import {
   type Check,
@@ -103,7 +104,8 @@ export class RegistryWrites {
       if (parts > 1 || (external !== undefined && entry.node !== node))
         return await this.#registerAtOnce(entry);
     } catch (thrown) {
-      if (!isTooNew(CaucusError.from(thrown))) throw thrown;
+      // The parts would leave the node without the instance that needs the level.
+      if (!isTooNew(CaucusError.from(thrown)) || needsNewestLevel(thrown)) throw thrown;
     }
     if (external !== undefined) await this.putExternalNode({ ...external, name: node });
     if (registration !== undefined) await this.register(registration, { keepsChecks: true, node });
@@ -312,7 +314,8 @@ export class RegistryWrites {
   }
 
   async #write(command: RegistryCommand): Promise<void> {
-    await this.#parts.follower.reach(await this.#user.write(command));
+    const written = this.#user.write(command).catch((thrown) => throwExplained(command, thrown));
+    await this.#parts.follower.reach(await written);
   }
 }
 
@@ -322,9 +325,25 @@ function checksOf({ checks, id }: Registration): HeldCheck[] {
   return checks.map((check) => [id, check]);
 }
 
-/** The message is what a member of 0.3.0 answers to an agent whose command it can't decode. */
+/** The message is what an older member answers to an agent whose command it can't decode. */
 function isTooNew({ message, reason }: CaucusError): boolean {
   return reason === "state_level" || message.includes("must be an encoded command of the registry");
+}
+
+/** An older member only tells an agent that it can't decode its command, so the agent adds the cause. */
+export function throwExplained(command: RegistryCommand, thrown: unknown): never {
+  const [error, newer] = [CaucusError.from(thrown), newerContentOf(command)];
+  if (newer === undefined || error.reason === "state_level" || !isTooNew(error)) throw thrown;
+  const message = `${newer.what} needs state level ${newer.level}, but a member runs a version that does not know it; see caucus cluster upgrade status`;
+  throw new CaucusError("conflict", message, { ...NOT_APPLIED, reason: "state_level" });
+}
+
+/** Whether a write was refused for what it holds, so that it fails until the cluster is upgraded. */
+export function needsNewestLevel(thrown: unknown): boolean {
+  const { message, reason } = CaucusError.from(thrown);
+  return (
+    reason === "state_level" && message.includes(`needs state level ${STATE_LEVEL.textAddresses}`)
+  );
 }
 
 function notFound(message: string): CaucusError {

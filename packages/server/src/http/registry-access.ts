@@ -11,6 +11,11 @@ import { bearerOf } from "./route-options.ts";
  * {@link userOf}; the gate has only made sure that the credential is valid.
  */
 export const OF_REGISTRY = { access: "credential", kind: "plain", servedBy: "registry" } as const;
+/** For a route that registers an instance or a check. */
+export const REGISTERS: typeof OF_REGISTRY & { readonly config: { readonly registers: true } } = {
+  ...OF_REGISTRY,
+  config: { registers: true },
+};
 
 type Config = Pick<ServerConfig, "registry">;
 

@@ -36,6 +36,8 @@ declare module "fastify" {
     needsNoCertificate?: boolean;
     /** Whether agents without gossip call the route on their relays, in their own name. */
     isAskedByAgents?: boolean;
+    /** Its refusals are logged, because its clients often swallow them. */
+    registers?: boolean;
     /** Whether it is a route below `/v1`. */
     isOfConsul?: boolean;
     /** An agent asks it for its clients, and says with `FOR_CONSUL_HEADER` that one has come to `/v1`. */

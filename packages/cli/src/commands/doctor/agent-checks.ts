@@ -3,7 +3,8 @@
 import { accessOptions, askNode, type ClientFlags } from "@caucus/cli-base/internal/client";
 import { createClient } from "@caucus/client";
 import { type Finding, findingsOf, ok, problem, type Verdict, warning } from "./finding.ts";
-import { Scrape } from "./survey.ts";
+import { checkClients } from "./node-checks.ts";
+import { refusalsAt, Scrape } from "./survey.ts";
 import { checkTables } from "./table-checks.ts";
 
 /** What every healthy agent says in `/readyz`, and no member does. */
@@ -25,7 +26,18 @@ export async function judgeAgents(flags: ClientFlags): Promise<readonly Finding[
   const verdicts = await Promise.all(
     flags.endpoint.map((endpoint) => checkAgent(flags, endpoint).catch(() => [])),
   );
-  return findingsOf({ agents: verdicts.flat() });
+  const clients = await Promise.all(flags.endpoint.map((endpoint) => clientsOf(flags, endpoint)));
+  return findingsOf({ agents: verdicts.flat(), clients: clients.flat() });
+}
+
+/** An agent of 0.7.0 passes the question on, and gets the clients of a member. */
+async function clientsOf(flags: ClientFlags, endpoint: string): Promise<Verdict[]> {
+  const access = { ...accessOptions(flags), timeoutMs: flags.timeoutMs };
+  const { clients, of_agent: isOfAgent } = await refusalsAt(endpoint, access);
+  return checkClients({ refusedClients: isOfAgent ? clients : [] }).map((verdict) => ({
+    ...verdict,
+    text: `the agent at ${endpoint}: ${verdict.text}`,
+  }));
 }
 
 async function checkAgent(flags: ClientFlags, endpoint: string): Promise<Verdict[]> {

@@ -80,7 +80,15 @@ export function checkCertificates({ answeredMs, metrics }: SurveyedNode): Verdic
   return verdicts.filter(({ severity }, place) => place === 0 || severity !== "ok");
 }
 
-export function checkClients({ refusedClients = [] }: SurveyedNode): Verdict[] {
+/** By the action, for refusals that have nothing to do with a credential. */
+const ADVICE_ON: ReadonlyMap<string, string> = new Map([
+  ["a host name", "if the name is yours, add it to the node's --http-hosts"],
+  ["a registration", "its service may be missing without an error; the node's log names it"],
+]);
+
+export function checkClients({
+  refusedClients = [],
+}: Pick<SurveyedNode, "refusedClients">): Verdict[] {
   return refusedClients.map(({ action, address, ago_ms, count, user, why }) => {
     const who = user === null ? `a client at ${address}` : `${user} at ${address}`;
     const when = `${count === 1 ? "once" : `${count} times, last`} ${durationText(ago_ms / 1_000)} ago`;
@@ -95,7 +103,10 @@ export function checkClients({ refusedClients = [] }: SurveyedNode): Verdict[] {
       : user === null
         ? "if it is yours, correct its credential, or the member's options for TLS"
         : `if it needs that, give it ${grant}`;
-    return warning(`${who} was refused ${when} (${action}): ${why}`, advice);
+    return warning(
+      `${who} was refused ${when} (${action}): ${why}`,
+      ADVICE_ON.get(action) ?? advice,
+    );
   });
 }
 
@@ -148,7 +159,8 @@ export function checkFsync({ metrics }: SurveyedNode): Verdict[] {
 export function checkSpace({ metrics }: SurveyedNode): Verdict[] {
   const [state] = metrics.byLabel("caucus_disk_state").find(([, value]) => value === 1) ?? [];
   const freeBytes = metrics.value("caucus_disk_free_bytes");
-  if (state === undefined || freeBytes === undefined) return [];
+  // A node without a disk reports an infinite number.
+  if (state === undefined || freeBytes === undefined || !Number.isFinite(freeBytes)) return [];
   return [judgeSpace(state, freeBytes, metrics.value("caucus_disk_free_inodes"))];
 }
 

@@ -91,18 +91,23 @@ async function visit(
   const readiness = await client
     .health(endpoint)
     .catch((thrown) => ({ ready: false, reasons: [why(thrown)] }));
-  const { clients: refusedClients, expiring } = await askNode(endpoint, {
-    ...access,
-    path: "/api/auth/refusals",
-  })
-    .then(({ text }): Partial<Refusals> => Object(JSON.parse(text)))
-    .catch((): Partial<Refusals> => ({}));
+  const { clients: refusedClients, expiring } = await refusalsAt(endpoint, access);
   const askedMs = Date.now();
   const scraped = await askNode(endpoint, { ...access, path: "/metrics/prometheus" }).then(
     ({ text }) => ({ metrics: new Scrape(text), whyNoMetrics: undefined }),
     (thrown) => ({ metrics: new Scrape(""), whyNoMetrics: why(thrown) }),
   );
   return { readiness, refusedClients, expiring, ...scraped, askedMs, answeredMs: Date.now() };
+}
+
+/** Empty if they can't be read. */
+export function refusalsAt(
+  endpoint: string,
+  access: Omit<NodeRequest, "path">,
+): Promise<Partial<Refusals>> {
+  return askNode(endpoint, { ...access, path: "/api/auth/refusals" })
+    .then(({ text }): Partial<Refusals> => Object(JSON.parse(text)))
+    .catch(() => ({}));
 }
 
 /** The metrics of one node. A node of another version may lack any of them. */

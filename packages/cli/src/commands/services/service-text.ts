@@ -1,5 +1,5 @@
 /** What `caucus service` prints. Names, tags and output are users' text, so all of it is made printable. */
-import { apiJson, formatAddress, printable } from "@caucus/base";
+import { apiJson, formatAddress, parseAddress, printable } from "@caucus/base";
 import { terminalText } from "@caucus/base/internal";
 import { type CommandContext, jsonText, tableText } from "@caucus/cli-base/internal";
 import type { ServiceEvent, ServiceInstance } from "@caucus/client";
@@ -51,7 +51,9 @@ export function historyText(events: readonly ServiceEvent[]): string {
 }
 
 function placeOf({ address, port }: ServiceInstance): string {
-  return port === 0 ? address : formatAddress({ host: address, port });
+  const place = formatAddress({ host: address, port });
+  // Any other address than a host, such as a URL, is shown as it was given.
+  return port === 0 ? address : parseAddress(place) ? place : `${address}, port ${port}`;
 }
 
 /** Why it does not pass. */

@@ -1,10 +1,12 @@
 import { listRefusalsSchema } from "@caucus/api";
-import type { Server } from "@caucus/server";
-import { plain } from "@caucus/server/internal/http";
+import { hasRaft, type Server } from "@caucus/server";
+import { ofNode } from "@caucus/server/internal/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
-export function registerRefusals(app: TypedApp, { config: { access }, refusals }: Server): void {
-  app.get("/api/auth/refusals", plain("cluster:view", listRefusalsSchema), async () => ({
+export function registerRefusals(app: TypedApp, { config, refusals }: Server): void {
+  const { access, service } = config;
+  app.get("/api/auth/refusals", ofNode("cluster:view", listRefusalsSchema), async () => ({
+    of_agent: !hasRaft(service),
     clients: refusals.clients.list().map(({ action, address, agoMs, count, user = null, why }) => ({
       address,
       user,

@@ -15,12 +15,21 @@ import {
   type RegistryWrites,
   registrationOf,
 } from "@caucus/registry";
-import { invalid, OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import {
+  invalid,
+  OF_REGISTRY,
+  quote,
+  REGISTERS,
+  registryOf,
+  userOf,
+} from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 const PATH = "/api/services/:name/instances/:id";
+/** As JSON, an instance takes more than the bytes that the registry allows it. */
+const INSTANCE_BODY_BYTES_MAX: number = 512 * 1_024;
 const NOT_APPLIED = { outcome: "not_applied" } as const;
 
 /** For a route all of whose fields are optional, so that it needs no body. */
@@ -37,15 +46,20 @@ type InstanceRequest = FastifyRequest & {
 
 export function registerInstanceRoutes(app: TypedApp, config: HttpServerConfig): void {
   const withBody = { ...OF_REGISTRY, ...BODY_IS_OPTIONAL };
-  app.put(PATH, { ...withBody, schema: registerSchema }, async (request) => {
-    const { body, params, query } = request;
-    const registration = registrationOf(params.name, params.id, body);
-    const [{ registry }, user] = [registryOf(config), userOf(request, config)];
-    const node = foldCase(query.node ?? registry.nodeName);
-    await registry.writes(user).register(registration, { node });
-    const address = registration.address || (registry.catalog().node(node)?.address ?? "");
-    return { service: params.name, id: params.id, node, address, ...indexOf(registry) };
-  });
+  const bodyLimit = Math.min(INSTANCE_BODY_BYTES_MAX, config.bodyLimitBytes);
+  app.put(
+    PATH,
+    { ...withBody, ...REGISTERS, bodyLimit, schema: registerSchema },
+    async (request) => {
+      const { body, params, query } = request;
+      const registration = registrationOf(params.name, params.id, body);
+      const [{ registry }, user] = [registryOf(config), userOf(request, config)];
+      const node = foldCase(query.node ?? registry.nodeName);
+      await registry.writes(user).register(registration, { node });
+      const address = registration.address || (registry.catalog().node(node)?.address ?? "");
+      return { service: params.name, id: params.id, node, address, ...indexOf(registry) };
+    },
+  );
   app.delete(PATH, { ...OF_REGISTRY, schema: deregisterSchema }, async (request) => {
     const { instance, registry, writes } = await find(request, config);
     await writes.deregister(instance, request.query.reason);

@@ -1,7 +1,8 @@
 import { Readable } from "node:stream";
 import { prometheusTargetsSchema } from "@caucus/api";
-import { formatAddress } from "@caucus/base";
-import { addressOf, foldCase, type ServiceEntry } from "@caucus/registry";
+import { type Address, formatAddress } from "@caucus/base";
+import { foldCase, type ServiceEntry } from "@caucus/registry";
+import { placeOf } from "@caucus/registry/internal";
 import { OF_REGISTRY } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
@@ -19,16 +20,14 @@ export function registerPrometheusRoute(app: TypedApp, config: HttpServerConfig)
     const [named, hasTags] = [namesOf(service), tagFilter(tag)];
     const reading = new Reading(request, config, named);
     await reading.judge();
-    const { registry } = reading;
-    const catalog = registry.catalog();
+    const catalog = reading.registry.catalog();
     function* steps(): Steps {
       for (const name of named.length > 0 ? named : catalog.serviceNames()) {
         yield undefined;
         if (!reading.sees(name)) continue;
-        const all = available === "true" ? registry.available(name) : catalog.service(name).entries;
-        for (const entry of all) {
-          const isWanted = entry.instance.port > 0 && hasTags(entry) && reading.sees(name);
-          yield isWanted ? groupText(entry) : undefined;
+        for (const entry of reading.entries(name, available === "true")) {
+          const place = hasTags(entry) && reading.sees(name) ? placeOf(entry) : undefined;
+          yield place?.port ? groupText(entry, place) : undefined;
         }
       }
     }
@@ -49,7 +48,7 @@ async function* pieces(reading: Reading, steps: Steps): AsyncGenerator<string> {
   yield before === "[" ? "[]" : "]";
 }
 
-function groupText(entry: ServiceEntry): string {
+function groupText(entry: ServiceEntry, place: Address): string {
   const { instance, node, status } = entry;
   const labels: Record<string, string> = {
     [`${LABEL}service`]: foldCase(instance.service),
@@ -63,6 +62,5 @@ function groupText(entry: ServiceEntry): string {
     labels[`${LABEL}meta_${key.replaceAll("-", "_")}`] = value;
   for (const [key, value] of node.meta)
     labels[`${LABEL}node_meta_${key.replaceAll("-", "_")}`] = value;
-  const target = formatAddress({ host: addressOf(entry), port: instance.port });
-  return JSON.stringify({ targets: [target], labels });
+  return JSON.stringify({ targets: [formatAddress(place)], labels });
 }

@@ -3,7 +3,14 @@ import { SERVICES_NAMED_MAX } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import { partitionPoint } from "@caucus/base/internal";
 import type { TimeSlices } from "@caucus/node";
-import { foldCase, type Registry, type RegistryUser, type ServiceEntry } from "@caucus/registry";
+import {
+  foldCase,
+  type Registry,
+  type RegistryUser,
+  type ServiceEntry,
+  type ServiceView,
+} from "@caucus/registry";
+import { isOwnApi, listedService } from "@caucus/registry/internal";
 import type { RequestContext } from "@caucus/server/internal";
 import { invalid, registryOf, userOf } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
@@ -48,6 +55,21 @@ export class Reading {
   /** By the rights that {@link judge} has found last. An empty name stands for all services. */
   sees(service: string): boolean {
     return this.#seesAll || this.#may("discover", service);
+  }
+
+  /** V28: a client that has named no service gets only what a list of all services shows. */
+  view(name: string): ServiceView {
+    const catalog = this.registry.catalog();
+    return this.#named.length > 0 ? catalog.service(name) : listedService(catalog, name);
+  }
+
+  /** Those of {@link view}, or only those of them that should get traffic. */
+  entries(name: string, isAvailable: boolean): readonly ServiceEntry[] {
+    const { entries } = this.view(name);
+    if (!isAvailable || entries.length === 0) return entries;
+    const available = this.registry.available(name);
+    const isWhole = entries === this.registry.catalog().service(name).entries;
+    return isWhole ? available : available.filter(({ instance }) => !isOwnApi(instance));
   }
 
   /** Call it after every wait. @throws CaucusError if the credential or a needed right has ended */

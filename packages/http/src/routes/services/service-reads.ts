@@ -48,7 +48,7 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
       function* steps(): Steps {
         for (const name of from(catalog.serviceNames(), isReached)) {
           if (!name.startsWith(prefix)) return;
-          const view = reading.sees(name) ? catalog.service(name) : undefined;
+          const view = reading.sees(name) ? reading.view(name) : undefined;
           yield view?.entries.length ? JSON.stringify(serviceBody(view)) : undefined;
         }
       }

@@ -6,6 +6,7 @@ import type { ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import type { CatalogChange } from "@caucus/registry";
+import { MEMBERS } from "@caucus/registry/internal";
 import { SMALL_MESSAGE_BYTES } from "@caucus/server";
 import type { Reservation } from "@caucus/server/internal";
 import { textOfEnd } from "../watch/watch-text.ts";
@@ -123,6 +124,9 @@ export class ServiceWatch {
       yield undefined;
       // Not even a mark may tell that a service has changed which the client must not know of.
       if (!this.#reading.sees(name)) continue;
+      // V28: what a watch of all services has never been told of need not be called gone.
+      const isUntold = names.length === 0 && (changed === undefined || name === MEMBERS);
+      if (isUntold && this.#reading.view(name).entries.length === 0) continue;
       isDue = true;
       yield* this.#messages(name);
     }
@@ -132,9 +136,8 @@ export class ServiceWatch {
   }
 
   *#messages(name: string): Generator<string | undefined, void> {
-    const [{ instances, isCompact }, { registry }] = [this.#wanted, this.#reading];
-    const view = registry.catalog().service(name);
-    const head = serviceBody(view);
+    const { instances, isCompact } = this.#wanted;
+    const head = serviceBody(this.#reading.view(name));
     if (instances === "none") {
       yield `data: ${JSON.stringify({ ...head, more: false })}\n\n`;
       return;
@@ -142,7 +145,7 @@ export class ServiceWatch {
     let [items, length] = [[] as string[], 0];
     const message = (more: boolean): string =>
       `data: ${withList({ ...head, more }, "instances", items)}\n\n`;
-    for (const entry of instances === "all" ? view.entries : registry.available(name)) {
+    for (const entry of this.#reading.entries(name, instances === "available")) {
       if (length >= PIECE_LENGTH) {
         yield message(true);
         if (!this.#reading.sees(name)) return;

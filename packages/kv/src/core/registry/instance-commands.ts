@@ -36,6 +36,7 @@ import { executing, type Happening, RegistryChanges } from "./registry-changes.t
 import { isSame, readInstance, readRegistryNode } from "./registry-records.ts";
 import {
   checksProblem,
+  instanceSizeProblem,
   nameProblem,
   nodeChecksMax,
   nodeNameProblem,
@@ -190,7 +191,7 @@ export function* register(
   }
   const merged = mergeRegistration(before, command, counters.level);
   const problem =
-    registrationProblem(merged) ??
+    storedProblem(merged, counters.level) ??
     (yield* takenIdProblem(state, counters, node, found?.checks ?? [], merged.checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
   if (before !== undefined && isSame(REGISTRATION, before, merged)) return undefined;
@@ -230,13 +231,19 @@ export function* setCheck(
   if (isSame(CHECKS, checks, found.checks)) return undefined;
   const problem =
     ("id" in found
-      ? registrationProblem({ ...found, checks })
+      ? storedProblem({ ...found, checks }, counters.level)
       : checksProblem(checks, nodeChecksMax(counters.level))) ??
     (yield* takenIdProblem(state, counters, command.node, found.checks, checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
   const reason = `check ${checkId} was ${check === undefined ? "removed" : "set"}`;
   put(changes, { ...found, checks }, { type: "changed", reason, reach: "health" });
   return undefined;
+}
+
+function storedProblem(registration: Registration, level: number): string | undefined {
+  const problem = registrationProblem(registration);
+  if (level >= STATE_LEVEL.textAddresses) return problem;
+  return problem ?? instanceSizeProblem(registration, level);
 }
 
 export function readSubject(

@@ -95,10 +95,15 @@ function readRows(
   if (compareBytes(from, to) >= 0) from = undefined;
   for (let bytes = 0; from !== undefined && rows.length < PAGE_ROWS && bytes < PAGE_BYTES; ) {
     const found = reader.scan({ from, to, limit: SCANNED_MAX });
-    rows.push(...found);
-    for (const { value } of found) bytes += value.length;
-    const last = found[SCANNED_MAX - 1];
-    from = last && keyAfter(last.key);
+    from = undefined;
+    for (const [at, row] of found.entries()) {
+      rows.push(row);
+      bytes += row.value.length;
+      // A whole scan of large instances would be more than agents take.
+      if (bytes < PAGE_BYTES && at < SCANNED_MAX - 1) continue;
+      from = keyAfter(row.key);
+      break;
+    }
   }
   const isWhole = from === undefined && index === head.index;
   const next = { index, seenIndex: head.index, from };

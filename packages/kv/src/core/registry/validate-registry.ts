@@ -9,7 +9,12 @@ import {
   type Registration,
 } from "../../model/registry-record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
-import { CHECKS, NODE_DEFINITION, REGISTRATION } from "../../wire/registry-codec.ts";
+import {
+  CHECKS,
+  LIST_ITEMS_MAX,
+  NODE_DEFINITION,
+  REGISTRATION,
+} from "../../wire/registry-codec.ts";
 import { firstOf, numberProblem, utf8Bytes } from "../validate-fields.ts";
 import { bytesOf } from "./registry-records.ts";
 
@@ -21,6 +26,7 @@ export const TIME_MS_MAX: number = 14 * 24 * 3_600_000;
 /** More than any duration of Go. */
 const TTL_MS_MAX: number = 300 * 365 * 24 * 3_600_000;
 const REMOVE_AFTER_MS_MIN = 60_000;
+const RESULTS_MAX: number = 2 ** 31 - 1;
 const LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
 const NODE_NAME = new RegExp(`^${LABEL}(?:\\.${LABEL})*$`);
 const HOST_NAME = /^[\w-]{1,63}(\.[\w-]{1,63})*\.?$/;
@@ -41,6 +47,8 @@ export function withHigherLimit(refusal: string): string {
   const later = `more from state level ${STATE_LEVEL.fleets} on (see caucus cluster upgrade status)`;
   if ([`${nodes} nodes`, `${instances} instances`].some((full) => refusal.startsWith(full)))
     return `${refusal}; the registry holds ${later}`;
+  if (refusal.startsWith(`an instance must take at most ${LIMITS.definitionBytes} bytes`))
+    return `${refusal}; it may take ${LIMITS.instanceBytes} from state level ${STATE_LEVEL.textAddresses} on (see caucus cluster upgrade status)`;
   return refusal.startsWith(`there must be at most ${LIMITS.checks} checks`)
     ? `${refusal}; a node, unlike an instance, may have ${later}`
     : refusal;
@@ -59,7 +67,7 @@ export function subjectProblem({ id, node, service }: Subject): Problem {
 export function nodeProblem(node: NodeDefinition): Problem {
   return firstOf([
     nodeNameProblem(node.name),
-    hostProblem("address", node.address),
+    node.session === "" ? addressProblem(node.address) : hostProblem("address", node.address),
     metaProblem(node.meta),
     sizeProblem("a node", bytesOf(NODE_DEFINITION, node).length),
   ]);
@@ -71,21 +79,30 @@ export function registrationProblem(registration: Registration): Problem {
     firstOf([
       nameProblem("the name of the service", registration.service),
       nameProblem("id", registration.id),
-      address === "" ? undefined : hostProblem("address", address),
+      address === "" ? undefined : addressProblem(address),
       rangeProblem("port", registration.port, 0, 65_535),
       rangeProblem("the weight when passing", registration.passingWeight, 1, 65_535),
       rangeProblem("the weight when warning", registration.warningWeight, 0, 65_535),
+      rangeProblem("the number of tags", tags.length, 0, LIST_ITEMS_MAX),
+      rangeProblem("the number of tagged addresses", taggedAddresses.length, 0, LIST_ITEMS_MAX),
       firstOf(tags.map((tag) => textProblem("a tag", tag, LIMITS.definitionBytes))),
       metaProblem(registration.meta),
       ...taggedAddresses.map(
         (each) =>
           nameProblem("the tag of an address", each.tag) ??
-          hostProblem("a tagged address", each.address) ??
+          textProblem("a tagged address", each.address, LIMITS.addressBytes, 1) ??
           rangeProblem("the port of a tagged address", each.port, 0, 65_535),
       ),
       checksProblem(checks),
-    ]) ?? sizeProblem("an instance", bytesOf(REGISTRATION, registration).length - outputOf(checks))
+    ]) ?? instanceSizeProblem(registration, STATE_LEVEL.textAddresses)
   );
+}
+
+/** What else is new in a registration shows in the format of its command. Only its size also depends on the state. */
+export function instanceSizeProblem(registration: Registration, level: number): Problem {
+  const bytes = bytesOf(REGISTRATION, registration).length - outputOf(registration.checks);
+  const isOld = level < STATE_LEVEL.textAddresses;
+  return sizeProblem("an instance", bytes, isOld ? LIMITS.definitionBytes : LIMITS.instanceBytes);
 }
 
 export function checksProblem(checks: readonly Check[], countMax: number = LIMITS.checks): Problem {
@@ -119,7 +136,7 @@ function checkProblem(check: Check): Problem {
     ),
     rangeProblem("the timeout in ms", check.timeoutMs, isProbe ? 1 : 0, TIME_MS_MAX),
     ...[check.successesToPass, check.failuresToWarn, check.failuresToFail].map((count) =>
-      rangeProblem("a number of results in a row", count, 0, 1_000),
+      rangeProblem("a number of results in a row", count, 0, RESULTS_MAX),
     ),
     removeAfterMs === 0
       ? undefined
@@ -127,7 +144,7 @@ function checkProblem(check: Check): Problem {
           "the time until removal in ms",
           removeAfterMs,
           REMOVE_AFTER_MS_MIN,
-          TIME_MS_MAX,
+          TTL_MS_MAX,
         ),
     check.serverName === "" ? undefined : hostProblem("the server name", check.serverName),
     isProbe ? targetProblem(check) : undefined,
@@ -184,10 +201,20 @@ function textProblem(field: string, text: string, bytesMax: number, bytesMin = 0
   return `${field} must have ${bytesMin} to ${bytesMax} bytes, not ${bytes}`;
 }
 
+/** Whether the text is a host name, or an IP address that others can reach. */
+export function isHost(text: string): boolean {
+  return parseIp(text)?.some((octet) => octet > 0) ?? (text.length < 254 && HOST_NAME.test(text));
+}
+
+/** Like Consul, it takes any text but the address on which a program listens to all interfaces. */
+function addressProblem(address: string): Problem {
+  if (parseIp(address.replace(/^\[(.*)\]$/, "$1"))?.every((octet) => octet === 0))
+    return `address must be one that others can reach, not ${quoted(address)}`;
+  return textProblem("address", address, LIMITS.addressBytes, 1);
+}
+
 function hostProblem(field: string, host: string): Problem {
-  const octets = parseIp(host);
-  const isGood = octets?.some((octet) => octet > 0) ?? (host.length < 254 && HOST_NAME.test(host));
-  if (isGood) return undefined;
+  if (isHost(host)) return undefined;
   return `${field} must be a host name or an IP address that others can reach, without a port, not ${quoted(host)}`;
 }
 
@@ -209,9 +236,13 @@ function rangeProblem(field: string, value: number, min: number, max: number): P
   return `${field} must be an integer from ${min} to ${max}, not ${value}`;
 }
 
-function sizeProblem(what: string, bytes: number): Problem {
-  if (bytes <= LIMITS.definitionBytes) return undefined;
-  return `${what} must take at most ${LIMITS.definitionBytes} bytes, not ${bytes}`;
+function sizeProblem(
+  what: string,
+  bytes: number,
+  bytesMax: number = LIMITS.definitionBytes,
+): Problem {
+  if (bytes <= bytesMax) return undefined;
+  return `${what} must take at most ${bytesMax} bytes, not ${bytes}`;
 }
 
 /** What the outputs add to the encoded checks. From 128 bytes on, a length takes a second byte. */
