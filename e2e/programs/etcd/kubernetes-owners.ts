@@ -1,6 +1,7 @@
-/** The manual's recipe undoes three deletions of objects with owners, each in a namespace of its own. */
+/** The manual's recipe undoes three deletions of objects with owners, each in a namespace of its own, and that of a claim. */
 import assert from "node:assert/strict";
-import { rm } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
@@ -11,12 +12,13 @@ import { runRecipe } from "../undo-recipe.ts";
 type Kubectl = (line: string) => Promise<string>;
 
 const MISTAKES = {
-  deleted: "kubectl delete statefulset db -n deleted",
+  deleted: "kubectl delete -n deleted statefulset/db serviceaccount/bot pvc/old",
   orphaned: "kubectl delete statefulset db -n orphaned --cascade=orphan",
   app: "kubectl delete namespace app",
 };
 const NAMESPACES = Object.keys(MISTAKES);
 const KINDS = "sts,controllerrevisions,pods,pvc,secrets,configmaps,serviceaccounts,services,notes";
+const TOKEN = "kubernetes.io/service-account";
 const STORAGE = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
 const LABELS = { app: "db" };
 const REPLICAS = [0, 1, 2];
@@ -41,6 +43,17 @@ const NOTES = object(
     ],
   },
 );
+
+/** The controller manager itself deletes the folder of a volume below /tmp. */
+function claimOf(name: string, path: string, persistentVolumeReclaimPolicy: string): object[] {
+  const [namespace, volumeName] = ["deleted", `deleted-${name}`];
+  const { accessModes, resources } = STORAGE;
+  const volume = { accessModes, capacity: resources.requests, persistentVolumeReclaimPolicy };
+  return [
+    object("v1", "PersistentVolume", { name: volumeName }, { ...volume, hostPath: { path } }),
+    object("v1", "PersistentVolumeClaim", { name, namespace }, { ...STORAGE, volumeName }),
+  ];
+}
 
 function workloadOf(namespace: string): object[] {
   const volumeOf = (n: number) => ({
@@ -102,7 +115,7 @@ class Namespaces {
     const printed = await this.#kubectl(
       `kubectl get namespaces,pv,${KINDS} -A --no-headers -o 'custom-columns=A:.kind,${columns},A:.status.phase'`,
     );
-    const isOurs = new RegExp(`^\\w+ (<none> )?(${NAMESPACES.join("|")})(-\\d)? `);
+    const isOurs = new RegExp(`^\\w+ (<none> )?(${NAMESPACES.join("|")})(-\\d|-old|-new)? `);
     return printed
       .replace(/ +/g, " ")
       .split("\n")
@@ -118,6 +131,16 @@ class Namespaces {
       NOTES,
       object("v1", "Namespace", { name: "app-dev" }),
       ...NAMESPACES.flatMap(workloadOf),
+      ...claimOf("old", "/none", "Retain"),
+      object("v1", "ServiceAccount", { name: "bot", namespace: "deleted" }),
+      {
+        ...object("v1", "Secret", {
+          name: "token",
+          namespace: "deleted",
+          annotations: { [`${TOKEN}.name`]: "bot" },
+        }),
+        type: `${TOKEN}-token`,
+      },
     ]);
     await this.#kubectl(
       "kubectl wait --for=condition=Established --timeout=300s crd/notes.example.com",
@@ -133,10 +156,21 @@ class Namespaces {
       const owned = /^PersistentVolumeClaim .* [\w-]{36} [\w-]{36} <none> Bound/;
       assert.deepEqual(
         [/^Pod /, owned, /^PersistentVolume .*Bound/, /^ConfigMap /].map(count),
-        [9, 9, 9, 3],
+        [9, 9, 10, 3],
       );
     });
     return this.lines();
+  }
+
+  /** Returns the lines of the claim and its volume. */
+  async addClaim(path: string): Promise<string[]> {
+    await this.create(claimOf("new", path, "Delete"));
+    const isNew = (line: string) => /[ -]new /.test(line);
+    await this.until(
+      "the newer claim is bound",
+      (lines) => lines.filter((line) => isNew(line) && line.endsWith("Bound")).length === 2,
+    );
+    return (await this.lines()).filter(isNew);
   }
 
   /** The garbage collector takes the first orphan with all that it finds at its start, and the second after them. */
@@ -171,6 +205,16 @@ export async function undoesDeletionsOfOwners(
     lines.every((line) => !/^(Pod|Secret|PersistentVolumeClaim|Note) deleted /.test(line)),
   );
   await kubectl("kubectl create secret generic later -n app-dev");
+  await using disk = await createDisk();
+  const newer = await namespaces.addClaim(disk.path);
+
+  const whole = await kv(
+    `revert /registry/persistentvolumeclaims/deleted/ --to ${revision} --yes --controllers-stopped`,
+  );
+  assert.equal(whole.code, 7, whole.err);
+  assert.match(whole.err, /destroy the data of the volume deleted-new.*at stake: deleted-new\./s);
+  const token = await kv(`revert /registry/secrets/deleted/token --to ${revision} --yes`);
+  assert.deepEqual([token.code, /its ServiceAccount bot/.test(token.err)], [7, true], token.err);
 
   const refused = await kv(`revert /registry/ --to ${revision} --yes`);
   assert.equal(refused.code, 7, refused.err);
@@ -195,12 +239,32 @@ export async function undoesDeletionsOfOwners(
     });
     assert.doesNotMatch(printed, /would delete|would not exist|not checked/);
   }
+  // As the manual says, objects that have only lost their owner take a whole revert.
+  const orphans = "secrets pods controllerrevisions persistentvolumeclaims example.com/notes"
+    .split(" ")
+    .map((resource) => `/registry/${resource}/orphaned/`);
+  const adopted = await kv(
+    `revert ${orphans.join(" ")} --to ${revision} --yes --controllers-stopped`,
+  );
+  assert.equal(adopted.code, 0, adopted.err);
   await rm(join(stage.folder, "stop-controllers"));
   await namespaces.awaitCollector();
   await namespaces.until(
     "the volumes are bound again",
     (lines) => !/Released|Lost/.test(`${lines}`),
   );
-  assert.deepEqual(await namespaces.lines(), good);
+  assert.deepEqual((await namespaces.lines()).sort(), [...good, ...newer].sort());
   await kubectl("kubectl get secret later -n app-dev");
+  assert.ok(existsSync(disk.path));
+
+  const forced = await kv(
+    `revert /registry/persistentvolumeclaims/deleted/new --to ${revision} --yes --destroy-objects`,
+  );
+  assert.deepEqual([forced.code, /to undo/.test(forced.err)], [0, false], forced.err);
+  await eventually("the volume is destroyed", () => !existsSync(disk.path), START_MS_MAX);
+}
+
+async function createDisk(): Promise<AsyncDisposable & { readonly path: string }> {
+  const path = await mkdtemp("/tmp/caucus-volume-");
+  return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
 }

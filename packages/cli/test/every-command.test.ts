@@ -68,6 +68,8 @@ const UNSEEN = [
   "cluster add --no-wait",
   "kv revert --controllers-stopped",
   "import --controllers-stopped",
+  "kv revert --destroy-objects",
+  "import --destroy-objects",
   "audit verify --id",
   "audit verify --from",
   "audit verify --offline",

@@ -1,6 +1,6 @@
 /** `revert` and `import` under Kubernetes' prefixes. e2e/programs has them with the real one. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -9,8 +9,8 @@ import { type Bench, contents, withBench } from "./revert-bench.ts";
 
 const field = (number: number, ...parts: (string | Buffer)[]) => {
   const bytes = Buffer.concat(parts.map((part) => Buffer.from(part)));
-  assert.ok(bytes.length < 128);
-  return Buffer.concat([Buffer.of(8 * number + 2, bytes.length), bytes]);
+  const length = bytes.length < 128 ? [bytes.length] : [bytes.length | 128, bytes.length >> 7];
+  return Buffer.concat([Buffer.of(8 * number + 2, ...length), bytes]);
 };
 
 /** An object in protobuf, whose owners are called like their uids. */
@@ -22,6 +22,23 @@ function builtIn(uid: string, ...owners: string[]) {
   const metadata = field(1, field(3, "app"), field(5, uid), generation, ...references);
   return Buffer.concat([Buffer.from("k8s\0"), field(1, "type"), field(2, metadata, field(2, "x"))]);
 }
+
+const stored = (metadata: Buffer[], ...rest: Buffer[]) =>
+  Buffer.concat([Buffer.from("k8s\0"), field(2, field(1, ...metadata), ...rest)]);
+const claim = (uid: string, volume: string, ...more: Buffer[]) =>
+  stored(
+    [field(3, "app"), field(5, uid), field(14, "pvc-protection"), ...more],
+    field(2, field(3, volume)),
+  );
+/** Its claim is called like its uid. */
+const volume = (uid: string, policy = "Delete") =>
+  stored(
+    [field(5, `of-${uid}`), field(14, "pv-protection")],
+    field(2, field(4, field(2, "app"), field(3, uid), field(4, uid)), field(5, policy)),
+  );
+const TERMINATING = field(9, "");
+const CLAIMS = "/registry/persistentvolumeclaims/app/";
+const VOLUMES = "/registry/persistentvolumes/";
 
 const custom = (metadata: object) => JSON.stringify({ kind: "Custom", metadata });
 const OWNED = {
@@ -151,6 +168,174 @@ test("an import takes the same care, unless the cluster has no keys of Kubernete
       assert.equal((await caucus(`import ${source} --controllers-stopped`, lines)).code, 0);
       assert.equal(new Set(await revisions()).size, 4);
     }
+  }));
+
+for (const root of ["/registry/", "/clusters/a.example.com/"])
+  test(`below ${root}, a newer claim is deleted only with its own flag, and --only-missing spares it`, () =>
+    withBench(async (bench) => {
+      const { client, kv } = bench;
+      const claims = `${root}persistentvolumeclaims/app/`;
+      const good = await write(bench, {
+        [`${claims}old`]: claim("old", "gone"),
+        [`${claims}held`]: claim("held", ""),
+        [`${claims}resized`]: claim("resized", ""),
+      });
+      await write(bench, {
+        [`${claims}old`]: undefined,
+        [`${claims}held`]: claim("held", "", TERMINATING),
+        [`${claims}resized`]: claim("resized", "", field(1, "x")),
+        [`${claims}new`]: claim("new", "disk"),
+        [`${root}persistentvolumes/disk`]: volume("new"),
+      });
+      const [revert, before] = [`revert ${claims} --to ${good} --yes`, await contents(client)];
+      const refused = await kv(`${revert} --controllers-stopped`);
+      assert.deepEqual([refused.code, await contents(client)], [7, before]);
+      assert.match(refused.err, /destroy the data of the volume disk.*at stake: disk\..*Retain/s);
+
+      const { code, err, out } = await kv(`${revert} --only-missing`);
+      const actions = out.match(/^\w+/gm);
+      assert.deepEqual([code, actions], [0, ["overwrite", "create", "leave"]], err);
+      assert.match(err, /its volume gone would not exist.*to undo this/s);
+      assert.ok((await client.get(`${claims}new`)) !== undefined);
+
+      const forced = await kv(`${revert} --destroy-objects`);
+      assert.deepEqual([forced.code, await client.get(`${claims}new`)], [0, undefined]);
+      assert.doesNotMatch(forced.err, /to undo this/);
+    }));
+
+test("each way to end an object with effects outside the store is refused, and nothing else is", () =>
+  withBench(async (bench) => {
+    const definition = "apiextensions.k8s.io/customresourcedefinitions/notes.x.io";
+    const note = (finalizers: string[]) =>
+      JSON.stringify({ apiVersion: "x.io/v1", metadata: { uid: "n", finalizers } });
+    const sealed = "k8s:enc:aescbc:v1:key:…";
+    const owned = claim("data", "", field(13, field(4, "db")));
+    await write(bench, { [`${CLAIMS}data`]: owned, "/registry/sets/app/db": builtIn("db") });
+    for (const [key, past, present, expected] of [
+      [`${CLAIMS}a`, claim("1", "x"), claim("2", "y"), /another uid.*at stake: y\./s],
+      [`${CLAIMS}a`, claim("1", "x", TERMINATING), claim("1", "x"), /makes Kubernetes delete/],
+      [`${CLAIMS}a`, `${sealed}1`, sealed, /may have finalizers/],
+      [`${CLAIMS}a`, undefined, claim("1", "x", TERMINATING), undefined],
+      [`${CLAIMS}a`, claim("1", ""), claim("1", "x"), undefined],
+      [`${VOLUMES}v`, volume("lost"), undefined, /destroy the data of the volume v/],
+      [`${VOLUMES}v`, volume("lost"), volume("lost", "Retain"), /destroy the data/],
+      [`${VOLUMES}v`, undefined, volume("data"), /at stake: v\./],
+      [`${VOLUMES}v`, volume("lost", "Retain"), undefined, undefined],
+      [`${VOLUMES}w`, volume("data"), undefined, undefined],
+      ["/registry/namespaces/new", undefined, custom({ uid: "n" }), /is a namespace/],
+      ["/registry/maps/namespaces/new", undefined, builtIn("m"), undefined],
+      ["/registry/secrets/app/s", undefined, sealed, undefined],
+      [`/registry/${definition}`, undefined, custom({ uid: "d" }), /defines a resource/],
+      ["/clusters/a/x.io/notes/n", undefined, note(["x.io/bucket"]), /\(x.io\/bucket\)/],
+      ["/registry/x.io/namespaces/n", undefined, note([]), undefined],
+      ["/copies/notes/n", undefined, note(["x.io/bucket"]), undefined],
+      ["/registry/sets/app/db", undefined, builtIn("db"), /makes Kubernetes delete.*stake: w\./s],
+    ] as const) {
+      await write(bench, { [key]: "" });
+      const good = await write(bench, { [key]: past });
+      await write(bench, { [key]: present });
+      const { code, err } = await bench.kv(
+        `revert ${key} --exact --to ${good} --yes --controllers-stopped`,
+      );
+      assert.equal(code, expected ? 7 : 0, `${key}: ${err}`);
+      assert.match(err, expected ?? /to undo this/);
+    }
+  }));
+
+test("a resumed plan keeps its kind, and offers no undo after an earlier run has ended a claim", async () => {
+  for (const isOf070 of [false, true])
+    await withBench(async (bench) => {
+      const good = await write(bench, { "/registry/x/app/a": builtIn("a") });
+      await write(bench, { "/registry/x/app/a": undefined, [`${CLAIMS}new`]: claim("new", "") });
+      const revert = `revert /registry/ --to ${good} --yes`;
+      bench.before = (url) => url.includes("sequence=2") && "drop";
+      assert.match((await bench.kv(`${revert} --destroy-objects`)).err, /1 of 2 keys/);
+      bench.before = () => {};
+      const file = join(bench.plans, `${readdirSync(bench.plans)[0]}`, "state.json");
+      if (isOf070)
+        writeFileSync(file, `${readFileSync(file)}`.replace(/,"is(OnlyM|Irrev)\w+":\w+/g, ""));
+      assert.match((await bench.kv(`${revert} --only-missing`)).err, /without --only-missing/);
+      const { code, err } = await bench.kv(revert);
+      assert.deepEqual([code, /to undo this/.test(err)], [0, false], err);
+    });
+});
+
+test("the account of a Secret with a token counts as its owner", () =>
+  withBench(async (bench) => {
+    const [secret, account] = ["/registry/secrets/app/t", "/registry/serviceaccounts/app/bot"];
+    const annotations = Object.entries({ name: "bot", uid: "1" }).map(([name, value]) =>
+      field(12, field(1, `kubernetes.io/service-account.${name}`), field(2, value)),
+    );
+    const type = field(3, "kubernetes.io/service-account-token");
+    const token = stored([field(3, "app"), field(5, "t"), ...annotations], type);
+    const good = await write(bench, { [secret]: token, [account]: builtIn("1") });
+    await write(bench, { [secret]: undefined, [account]: builtIn("2") });
+    const alone = await bench.kv(`revert ${secret} --to ${good} --yes`);
+    assert.deepEqual([alone.code, doomedIn(alone.err)], [7, [secret]]);
+    const both = `revert ${secret} ${account} --to ${good} --yes`;
+    const { code, err } = await bench.kv(both);
+    assert.deepEqual([code, doomedIn(err)], [7, []]);
+    assert.equal((await bench.kv(`${both} --controllers-stopped`)).code, 0);
+  }));
+
+test("encryption keys that only the old values of a resource use are named", () =>
+  withBench(async (bench) => {
+    const sealed = (key: string) => `k8s:enc:aescbc:v1:${key}:…`;
+    await write(bench, {
+      "/registry/secrets/other/b": sealed("new"),
+      "/registry/configmaps/app/b": sealed("old"),
+    });
+    for (const [past, expected] of [
+      [sealed("old"), "encryption key aescbc:v1:old"],
+      [builtIn("a"), "provider identity"],
+      [sealed("new"), undefined],
+    ] as const) {
+      const good = await write(bench, { "/registry/secrets/app/a": past });
+      await write(bench, { "/registry/secrets/app/a": undefined });
+      const { err } = await bench.kv(`revert /registry/secrets/app/ --to ${good} --dry-run`);
+      assert.equal(/encryption key [\w:]+|provider identity/.exec(err)?.[0], expected);
+    }
+  }));
+
+test("namespaces are found below a prefix of several parts, and not in the cluster beside it", () =>
+  withBench(async (bench) => {
+    for (const root of ["/clusters/", "/registry/"]) {
+      const keys = ["a", "b"].map((name) => `${root}${name}/services/specs/app/s`);
+      await write(bench, {
+        [`${root}a/namespaces/app`]: stored([TERMINATING]),
+        [`${root}b/namespaces/app`]: stored([]),
+      });
+      for (const [at, key] of keys.entries()) {
+        const good = await write(bench, { [key]: builtIn("s") });
+        await write(bench, { [key]: undefined });
+        const { code, err } = await bench.kv(`revert ${key} --to ${good} --yes`);
+        assert.deepEqual([code, /would not exist/.test(err)], [at === 0 ? 7 : 0, false], err);
+      }
+    }
+  }));
+
+test("an import replaces a claim, or adds a volume without one, only with the flag, also from a pipe", () =>
+  withBench(async (bench) => {
+    const { caucus, plans } = bench;
+    const file = join(dirname(plans), "objects.ndjson");
+    const [claimKey, volumeKey] = [`${CLAIMS}a`, `${VOLUMES}v`];
+    await write(bench, { [claimKey]: claim("a", "v"), [volumeKey]: volume("a") });
+    const { out: lines } = await caucus("export");
+    writeFileSync(file, lines);
+    for (const source of [file, "-"])
+      for (const [present, more, expected] of [
+        [claim("b", "w"), "overwrite", /volume w/],
+        [claim("b", "w"), "keep", /data of the volume v/],
+        [claim("b", "w"), "overwrite --destroy-objects", undefined],
+        [undefined, "refuse", undefined],
+      ] as const) {
+        await write(bench, { "/registry/namespaces/app": custom({}), [volumeKey]: undefined });
+        await write(bench, { [claimKey]: present });
+        const line = `import ${source} --controllers-stopped --existing ${more}`;
+        const { code, err } = await caucus(line, lines);
+        assert.equal(code, expected ? 7 : 0, `${line}: ${err}`);
+        assert.match(err, expected ?? /^/);
+      }
   }));
 
 test("a damaged object is unreadable, or read as another one, but stops nothing", () => {

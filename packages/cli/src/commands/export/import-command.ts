@@ -45,6 +45,7 @@ import {
   applyReview,
   CONTROLLERS_STOPPED_OPTION,
   confirmKept,
+  DESTROY_OBJECTS_OPTION,
   KubernetesWrites,
 } from "../undo/kubernetes-guard.ts";
 import { KubernetesRoots } from "./into-kubernetes.ts";
@@ -85,6 +86,7 @@ const IMPORT_SCHEMA = {
     doc: "What to do about a key that exists already. With refuse, the import stops and exits with 11.",
   },
   controllersStopped: CONTROLLERS_STOPPED_OPTION,
+  destroyObjects: DESTROY_OBJECTS_OPTION,
   dryRun: {
     type: "flag",
     settableBy: "flag",
@@ -142,7 +144,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand({
       const kubernetes = new KubernetesRoots(client);
       const inUse = await Promise.all([...objects.roots].map((root) => kubernetes.isInUse(root)));
       const review = inUse.includes(true) ? await objects.review(clusterSource(client)) : undefined;
-      if (review !== undefined) applyReview(review, flags, context);
+      if (review !== undefined) applyReview(review, flags, context, "--existing keep");
       const note = (text: string): void => {
         bar.end();
         context.stderr.write(`caucus: note: ${printable(text)}\n`);
@@ -150,8 +152,8 @@ export const IMPORT_COMMAND: CliCommand = defineCommand({
       for (const line of input.notes.lines) note(line);
       if (total === 0)
         note("the input has no keys; check the address and the prefix that it was read from");
-      const isUnchecked = total === undefined && !flags.controllersStopped && !flags.dryRun;
-      const allowed = isUnchecked ? kubernetes.refuseIn(keys) : keys;
+      const isUnchecked = total === undefined && !flags.dryRun;
+      const allowed = isUnchecked ? kubernetes.refuseIn(keys, flags) : keys;
       const watched = input.kind === "stream" ? noticingBase64(allowed, note) : allowed;
       const { existing } = flags;
       const job = {

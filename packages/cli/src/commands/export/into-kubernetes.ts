@@ -1,10 +1,14 @@
 /** An import into the keys of a Kubernetes takes the same care as a revert. Into an empty prefix, it needs none. */
-import { CaucusError } from "@caucus/base";
+import { CaucusError, printable } from "@caucus/base";
 import { ExitError } from "@caucus/cli-base/internal";
 import type { Client } from "@caucus/client";
 import type { ImportedKey } from "@caucus/migrate/internal";
-import { STOP_CONTROLLERS } from "../undo/kubernetes-guard.ts";
-import { kubernetesRootOf } from "../undo/kubernetes-object.ts";
+import { clusterSource } from "../undo/key-source.ts";
+import { type GuardFlags, readEach, STOP_CONTROLLERS } from "../undo/kubernetes-guard.ts";
+import { claimKeyOf, type Loss, lossesBetween } from "../undo/kubernetes-losses.ts";
+import { type Objects, readKubernetesObject } from "../undo/kubernetes-object.ts";
+import { kubernetesRootOf } from "../undo/kubernetes-place.ts";
+import type { Existing } from "./key-batches.ts";
 
 /** Remembers which prefixes of Kubernetes had keys before the import wrote to them. */
 export class KubernetesRoots {
@@ -35,14 +39,47 @@ export class KubernetesRoots {
   }
 
   /** A pipe is written while it is read, so the owners of its objects can't be checked first. */
-  async *refuseIn(keys: AsyncIterable<ImportedKey>): AsyncGenerator<ImportedKey> {
+  async *refuseIn(
+    keys: AsyncIterable<ImportedKey>,
+    flags: GuardFlags & { readonly existing: Existing },
+  ): AsyncGenerator<ImportedKey> {
+    const claims: Objects = new Map();
     for await (const one of keys) {
-      if (await this.has(one))
+      const isObject = await this.has(one);
+      if (isObject && !flags.controllersStopped)
         throw new ExitError(
           "refused",
           `line ${one.number} is an object of Kubernetes, and a pipe can't be checked for owners; import a file, or ${STOP_CONTROLLERS}`,
         );
+      const [loss] =
+        isObject && !flags.destroyObjects ? await this.#lossesOf(one, flags.existing, claims) : [];
+      if (loss !== undefined)
+        throw new ExitError(
+          "refused",
+          `line ${one.number}: ${printable(loss.text)}. That can't be undone: import a file to see all such effects, or add --destroy-objects`,
+        );
       yield one;
     }
+  }
+
+  /** Judges one object by itself. `claims` collects those of earlier lines, which may not be written yet. */
+  async #lossesOf(line: ImportedKey, existing: Existing, claims: Objects): Promise<Loss[]> {
+    const key = line.key.toString();
+    const object = readKubernetesObject(line.value, key);
+    const claimKey = claimKeyOf(key, object);
+    const isClaim = object.volume !== "";
+    if (existing !== "overwrite" && claimKey === undefined && !isClaim) return [];
+    const before = await readEach(clusterSource(this.#client), [key, claimKey ?? []].flat());
+    if (existing !== "overwrite" && before.has(key)) return [];
+    if (isClaim) claims.set(key, object);
+    const claim = claims.get(claimKey ?? "");
+    if (claimKey !== undefined && claim !== undefined) before.set(claimKey, claim);
+    return lossesBetween(
+      { objects: before, doomed: new Map() },
+      {
+        objects: new Map(before).set(key, object),
+        doomed: new Map(object.isTerminating ? [[key, "its deletion has begun"]] : []),
+      },
+    );
   }
 }

@@ -23,13 +23,14 @@ import {
   type Selection,
 } from "./key-source.ts";
 import { type PlanHead, RevertPlan } from "./revert-plan.ts";
-import { type Step, stepOf } from "./revert-steps.ts";
+import { type Step, sparingStep, stepOf } from "./revert-steps.ts";
 
 export interface PlanFlags {
   readonly to: GivenRevision | undefined;
   readonly backup: string | undefined;
   readonly otherCluster: boolean;
   readonly oneByOne: boolean;
+  readonly onlyMissing: boolean;
   readonly resume: boolean;
 }
 
@@ -88,7 +89,11 @@ export async function noPlanError(directory: string): Promise<ExitError> {
 /** The words of a command don't tell what it means: "10m ago" moves, and a file is replaced. */
 async function differenceFrom(planned: PlanHead, run: Planning): Promise<string | undefined> {
   if (run.flags.oneByOne && !planned.isOneByOne) return "the plan was made without --one-by-one";
+  if (run.flags.onlyMissing && !planned.isOnlyMissing)
+    return "the plan was made without --only-missing";
   if (run.flags.resume) return undefined;
+  if (planned.isOnlyMissing && !run.flags.onlyMissing)
+    return "the plan was made with --only-missing";
   let asked: PastHead;
   try {
     asked = await withPast(run, async (_, head) => head);
@@ -153,7 +158,8 @@ async function draft(
         older,
         counted(present.pages(selection, seenRevision)),
       )) {
-        const step = await stepOf(each, lasting);
+        const whole = await stepOf(each, lasting);
+        const step = whole && flags.onlyMissing ? sparingStep(whole, each) : whole;
         if (step !== undefined) yield step;
       }
       if (read > readBefore) continue;
@@ -175,15 +181,16 @@ async function draft(
     pastText: `${await revisionText(past, pastRevision)}${past.backup ? " of the backup" : ""}`,
     seenRevision,
     isOneByOne: flags.oneByOne,
+    isOnlyMissing: flags.onlyMissing,
   };
   return RevertPlan.draft(path, head, steps()).finally(() => bar.end());
 }
 
 /** 0.6.0 resumes a plan if this text is the same. */
-function requestOf({ backup, oneByOne, to }: PlanFlags): string {
+function requestOf({ backup, oneByOne, onlyMissing, to }: PlanFlags): string {
   const given = { "--backup": backup === "-" ? backup : backup && resolve(backup), "--to": to };
   return Object.entries(given)
     .flatMap(([name, value]) => (value === undefined ? [] : `${name} ${JSON.stringify(value)}`))
-    .concat(oneByOne ? ["--one-by-one"] : [])
+    .concat(oneByOne ? ["--one-by-one"] : [], onlyMissing ? ["--only-missing"] : [])
     .join(" ");
 }

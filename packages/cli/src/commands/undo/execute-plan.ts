@@ -4,9 +4,8 @@ import type { Client, WriteOptions } from "@caucus/client";
 import { isBatchFull } from "../export/key-batches.ts";
 import { entriesOf, paired } from "./differences.ts";
 import type { KeySource, Pages, Selection } from "./key-source.ts";
-import { kubernetesRootOf } from "./kubernetes-object.ts";
 import type { Progress, RevertPlan } from "./revert-plan.ts";
-import { hasValue, operationOf, type Step, valueOfStep } from "./revert-steps.ts";
+import { hasValue, operationOf, rootOfStep, type Step } from "./revert-steps.ts";
 
 /** The same plan always gives the same batches. Each object of Kubernetes has one of its own. */
 export async function* batchesOf(plan: RevertPlan): AsyncGenerator<readonly Step[]> {
@@ -18,8 +17,7 @@ export async function* batchesOf(plan: RevertPlan): AsyncGenerator<readonly Step
     // A key is named twice, and JSON may take six bytes for each of its own.
     bytes +=
       2 * Buffer.byteLength(JSON.stringify(step.key)) + Buffer.byteLength(step.put?.value ?? "");
-    const isLast =
-      plan.state.isOneByOne || kubernetesRootOf(step.key, valueOfStep(step)) !== undefined;
+    const isLast = plan.state.isOneByOne || rootOfStep(step) !== undefined;
     if (!isLast && !isBatchFull(batch.length, bytes)) continue;
     yield batch;
     [batch, bytes] = [[], 0];

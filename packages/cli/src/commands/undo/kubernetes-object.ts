@@ -1,15 +1,31 @@
-/** Reads from a stored object of Kubernetes what its garbage collector goes by. */
+/** Reads from a stored object of Kubernetes what its controllers go by when they delete something. */
 import { ByteReader, DecodeError } from "@caucus/base";
 
-/** The default of the API server's `--etcd-prefix`, and the two of OpenShift. */
-const KNOWN_ROOT = /^\/(registry|kubernetes\.io|openshift\.io)\//;
 const PROTOBUF = "k8s\0";
 const ENCRYPTED = "k8s:enc:";
+const CBOR = "\xd9\xd9\xf7";
+const ENCRYPTION_KEY = /^k8s:enc:([^:]+:v\d+:[^:]+):/;
+const ENCRYPTION_HEAD_BYTES = 512;
+const TOKEN_TYPE = "kubernetes.io/service-account-token";
+const ACCOUNT_ANNOTATION = "kubernetes.io/service-account.";
 
-/** The numbers of the protobuf fields, from the `generated.proto` files of k8s.io/apimachinery. */
+/** The numbers of the protobuf fields, from the `generated.proto` files of k8s.io/apimachinery and k8s.io/api. */
 const ENVELOPE_OBJECT = 2;
 const OBJECT_METADATA = 1;
-const METADATA = { namespace: 3, uid: 5, deletionTimestamp: 9, ownerReferences: 13 } as const;
+const OBJECT_SPEC = 2;
+const SECRET_TYPE = 3;
+const METADATA = {
+  namespace: 3,
+  uid: 5,
+  deletionTimestamp: 9,
+  annotations: 12,
+  ownerReferences: 13,
+  finalizers: 14,
+} as const;
+const MAP_ENTRY = { key: 1, value: 2 } as const;
+const CLAIM_SPEC = { volumeName: 3 } as const;
+const VOLUME_SPEC = { claimRef: 4, persistentVolumeReclaimPolicy: 5 } as const;
+const CLAIM_REF = { namespace: 2, name: 3, uid: 4 } as const;
 const OWNER = { kind: 1, name: 3, uid: 4 } as const;
 const [VARINT, LENGTH_DELIMITED] = [0, 2];
 
@@ -26,7 +42,25 @@ export interface KubernetesObject {
   readonly namespace: string;
   readonly isTerminating: boolean;
   readonly owners: readonly Owner[];
+  readonly finalizers: readonly string[];
+  /** Whether it can't be read, but is certainly an object. */
+  readonly isOpaque: boolean;
+  /** As `PROVIDER:VERSION:NAME`, or empty. */
+  readonly encryptionKey: string;
+  /** Of an object in JSON. */
+  readonly group: string;
+  /** Of a Secret with a token, which is deleted without its ServiceAccount. The uid may be empty. */
+  readonly account: Omit<Owner, "kind"> | undefined;
+  /** Of a claim: the name of its volume, or empty. */
+  readonly volume: string;
+  /** Of a volume that is or was bound. The path is `NAMESPACE/NAME`. */
+  readonly claim:
+    | { readonly path: string; readonly uid: string; readonly reclaimPolicy: string }
+    | undefined;
 }
+
+/** By their keys. */
+export type Objects = Map<string, KubernetesObject>;
 
 export const UNREADABLE: KubernetesObject = {
   isReadable: false,
@@ -34,25 +68,31 @@ export const UNREADABLE: KubernetesObject = {
   namespace: "",
   isTerminating: false,
   owners: [],
+  finalizers: [],
+  isOpaque: false,
+  encryptionKey: "",
+  group: "",
+  account: undefined,
+  volume: "",
+  claim: undefined,
 };
 
-/**
- * The prefix of all keys of the Kubernetes that this key belongs to, if it does. Under another prefix
- * than the known ones, only the first bytes of a built-in object tell.
- *
- * Such a key needs a revision of its own. A client of the API server whose watch ends within a revision
- * resumes after it, and never learns of the other objects.
- */
-export function kubernetesRootOf(key: string, value: Buffer | undefined): string | undefined {
-  const isMarked = [PROTOBUF, ENCRYPTED].some((mark) => beginsWith(value, mark));
-  return (isMarked ? /^\/[^/]+\// : KNOWN_ROOT).exec(key)?.[0];
+/** Whether the first bytes are such as only Kubernetes writes. */
+export function isMarked(value: Buffer): boolean {
+  return beginsWith(value, PROTOBUF) || beginsWith(value, ENCRYPTED);
+}
+
+export function encryptionKeyOf(value: Buffer): string {
+  return ENCRYPTION_KEY.exec(value.toString("utf8", 0, ENCRYPTION_HEAD_BYTES))?.[1] ?? "";
 }
 
 /** Built-in objects are stored in protobuf, and custom resources in JSON. */
-export function readKubernetesObject(value: Buffer): KubernetesObject {
+export function readKubernetesObject(value: Buffer, key = ""): KubernetesObject {
+  if (beginsWith(value, ENCRYPTED) || beginsWith(value, CBOR))
+    return { ...UNREADABLE, isOpaque: true, encryptionKey: encryptionKeyOf(value) };
   try {
     return beginsWith(value, PROTOBUF)
-      ? fromProtobuf(value.subarray(PROTOBUF.length))
+      ? fromProtobuf(value.subarray(PROTOBUF.length), key)
       : fromJson(value.toString());
   } catch (thrown) {
     if (thrown instanceof DecodeError || thrown instanceof SyntaxError) return UNREADABLE;
@@ -60,25 +100,65 @@ export function readKubernetesObject(value: Buffer): KubernetesObject {
   }
 }
 
-function beginsWith(value: Buffer | undefined, mark: string): boolean {
-  return value?.toString("latin1", 0, mark.length) === mark;
+function beginsWith(value: Buffer, mark: string): boolean {
+  return value.toString("latin1", 0, mark.length) === mark;
 }
 
-function fromProtobuf(envelope: Uint8Array): KubernetesObject {
-  const [object] = fieldOf(envelope, ENVELOPE_OBJECT);
-  const [metadata] = object === undefined ? [] : fieldOf(object, OBJECT_METADATA);
+function fromProtobuf(envelope: Uint8Array, key: string): KubernetesObject {
+  const object = partOf(envelope, ENVELOPE_OBJECT);
+  const [metadata] = fieldOf(object, OBJECT_METADATA);
   if (metadata === undefined) return UNREADABLE;
+  const namespace = textOf(metadata, METADATA.namespace);
+  const resource = key.split("/").at(namespace === "" ? -2 : -3);
+  const specOf = (wanted: string): Uint8Array =>
+    resource === wanted ? partOf(object, OBJECT_SPEC) : new Uint8Array();
+  const volumeSpec = specOf("persistentvolumes");
+  const claimRef = partOf(volumeSpec, VOLUME_SPEC.claimRef);
+  const annotation = (name: string): string => {
+    const entries = [...fieldOf(metadata, METADATA.annotations)];
+    const entry = entries.find((one) => textOf(one, MAP_ENTRY.key) === name);
+    return entry === undefined ? "" : textOf(entry, MAP_ENTRY.value);
+  };
   return {
+    ...UNREADABLE,
     isReadable: true,
     uid: textOf(metadata, METADATA.uid),
-    namespace: textOf(metadata, METADATA.namespace),
+    namespace,
     isTerminating: fieldOf(metadata, METADATA.deletionTimestamp).next().done !== true,
     owners: Array.from(fieldOf(metadata, METADATA.ownerReferences), (owner) => ({
       kind: textOf(owner, OWNER.kind),
       name: textOf(owner, OWNER.name),
       uid: textOf(owner, OWNER.uid),
     })),
+    finalizers: Array.from(fieldOf(metadata, METADATA.finalizers), (one) => `${Buffer.from(one)}`),
+    account: accountOf(resource === "secrets" ? textOf(object, SECRET_TYPE) : "", annotation),
+    volume: textOf(specOf("persistentvolumeclaims"), CLAIM_SPEC.volumeName),
+    claim: claimOf(
+      (name) => textOf(claimRef, CLAIM_REF[name]),
+      textOf(volumeSpec, VOLUME_SPEC.persistentVolumeReclaimPolicy),
+    ),
   };
+}
+
+function accountOf(
+  type: string,
+  annotation: (name: string) => string,
+): KubernetesObject["account"] {
+  if (type !== TOKEN_TYPE) return undefined;
+  return {
+    name: annotation(`${ACCOUNT_ANNOTATION}name`),
+    uid: annotation(`${ACCOUNT_ANNOTATION}uid`),
+  };
+}
+
+/** A reference without a uid only reserves the volume. */
+function claimOf(
+  reference: (field: keyof typeof CLAIM_REF) => string,
+  reclaimPolicy: string,
+): KubernetesObject["claim"] {
+  const uid = reference("uid");
+  if (uid === "") return undefined;
+  return { path: `${reference("namespace")}/${reference("name")}`, uid, reclaimPolicy };
 }
 
 /** Each value of a length-delimited field. The messages that are read here have only those and varints. */
@@ -92,21 +172,32 @@ function* fieldOf(message: Uint8Array, number: number): Generator<Uint8Array> {
   }
 }
 
-function textOf(message: Uint8Array, number: number): string {
+function partOf(message: Uint8Array, number: number): Uint8Array {
   const [bytes = new Uint8Array()] = fieldOf(message, number);
-  return Buffer.from(bytes).toString();
+  return bytes;
+}
+
+function textOf(message: Uint8Array, number: number): string {
+  return Buffer.from(partOf(message, number)).toString();
 }
 
 function fromJson(text: string): KubernetesObject {
-  const metadata: unknown = Object(JSON.parse(text)).metadata;
+  const object: Record<string, unknown> = Object(JSON.parse(text));
+  const { metadata, spec } = object;
   if (typeof metadata !== "object" || metadata === null) return UNREADABLE;
   const field = (of: unknown, name: string): string => {
     const value: unknown = Object(of)[name];
     return typeof value === "string" ? value : "";
   };
   const owners: unknown = Reflect.get(metadata, "ownerReferences") ?? [];
-  if (!Array.isArray(owners)) return UNREADABLE;
+  const finalizers: unknown = Reflect.get(metadata, "finalizers") ?? [];
+  if (!Array.isArray(owners) || !Array.isArray(finalizers)) return UNREADABLE;
+  const apiVersion = field(object, "apiVersion");
+  const ifKind = (kind: string, part: unknown): unknown =>
+    apiVersion === "v1" && object["kind"] === kind ? part : undefined;
+  const volumeSpec = ifKind("PersistentVolume", spec);
   return {
+    ...UNREADABLE,
     isReadable: true,
     uid: field(metadata, "uid"),
     namespace: field(metadata, "namespace"),
@@ -116,5 +207,15 @@ function fromJson(text: string): KubernetesObject {
       name: field(owner, "name"),
       uid: field(owner, "uid"),
     })),
+    finalizers: finalizers.filter((one) => typeof one === "string"),
+    group: /^[^/]+(?=\/)/.exec(apiVersion)?.[0] ?? "",
+    account: accountOf(field(ifKind("Secret", object), "type"), (name) =>
+      field(Reflect.get(metadata, "annotations"), name),
+    ),
+    volume: field(ifKind("PersistentVolumeClaim", spec), "volumeName"),
+    claim: claimOf(
+      (name) => field(Object(volumeSpec).claimRef, name),
+      field(volumeSpec, "persistentVolumeReclaimPolicy"),
+    ),
   };
 }

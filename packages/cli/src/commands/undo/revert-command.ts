@@ -26,11 +26,12 @@ import {
   applyReview,
   CONTROLLERS_STOPPED_OPTION,
   confirmKept,
+  DESTROY_OBJECTS_OPTION,
   type KubernetesReview,
   KubernetesWrites,
 } from "./kubernetes-guard.ts";
 import { planDirectory, planPath, type RevertPlan } from "./revert-plan.ts";
-import { type Step, stepText, valueOfStep } from "./revert-steps.ts";
+import { rootOfStep, type Step, stepText, valueOfStep } from "./revert-steps.ts";
 
 /** More lines would push the question's context off the screen. */
 const SHOWN_WRITES_MAX = 40;
@@ -53,12 +54,18 @@ const REVERT_SCHEMA = {
   },
   all: { type: "flag", settableBy: "flag", doc: "Reverts all keys, instead of a PREFIX." },
   exact: { type: "flag", settableBy: "flag", doc: "Reverts only the key PREFIX itself." },
+  onlyMissing: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Only brings back deleted keys, and objects of Kubernetes whose deletion has begun. Newer and changed keys stay as they are.",
+  },
   resume: {
     type: "flag",
     settableBy: "flag",
     doc: "Finishes the plan of an interrupted revert of these keys, instead of --to and --backup. Without a PREFIX, it lists the plans.",
   },
   controllersStopped: CONTROLLERS_STOPPED_OPTION,
+  destroyObjects: DESTROY_OBJECTS_OPTION,
   oneByOne: {
     type: "flag",
     settableBy: "flag",
@@ -89,7 +96,7 @@ export const REVERT: CliCommand = defineCommand({
   otherWords: ["undo", "rollback"],
   summary: "reverts the keys of a prefix to an earlier revision",
   about: [
-    "Shows its plan, and asks for confirmation. It then makes ordinary writes with your permissions, so watchers see them, and they can be reverted too. Keys get their old values and flags.",
+    "Shows its plan, and asks for confirmation. It then makes ordinary writes with your permissions, so watchers see them. Keys get their old values and flags. A revert can be reverted too, but not what programs have done because of it.",
     "Stop the programs that own the keys first. Many keys take several transactions, so those programs could act on a revert that is half done, or go on with what they have cached.",
     "The command skips and lists keys with a lease or a lock, and keys that have changed since it made its plan. It exits with 11 if a key has changed, was permanent and is not restored, or would be deleted by Kubernetes.",
     "After an interruption, the same command resumes its plan, if it still means the same revision and backup. Otherwise --resume does.",
@@ -182,7 +189,9 @@ async function revert(run: Run): Promise<ExitName> {
     if (flags.dryRun || writes === 0) context.stderr.write("nothing was written\n");
     if (flags.dryRun) return "ok";
     if (writes > 0 && !flags.yes) await ask(run);
-    if (writes > 0 && !isResumed) await plan.adopt(path);
+    const isIrreversible = review?.isIrreversible === true;
+    if (writes > 0 && isResumed) await plan.save({ ...plan.state, isIrreversible });
+    else if (writes > 0) await plan.adopt(path, isIrreversible);
     const changed = writes > 0 ? await execute(run, plan, writes, isResumed) : 0;
     if (changed + unrestored > 0)
       context.stderr.write(
@@ -230,17 +239,20 @@ async function show(
 async function warnOfOwners(
   { client, context, flags }: Run,
   plan: RevertPlan,
-): Promise<KubernetesReview> {
+): Promise<KubernetesReview & { readonly isIrreversible: boolean }> {
   const writes = new KubernetesWrites();
   // The objects that an earlier run has written may still be waiting for their owners.
   for await (const step of plan.steps())
-    if (step.action !== "leave") writes.add(step.key, valueOfStep(step), step.action !== "create");
+    if (step.action !== "leave")
+      writes.add(step.key, valueOfStep(step), step.action !== "create", rootOfStep(step));
   const review = await writes.review(clusterSource(client));
-  applyReview(review, flags, context);
+  applyReview(review, flags, context, "--only-missing");
   context.stderr.write(
     "stop the programs that own these keys first: they may act on a revert that is half done, or overwrite it with what they have cached\n",
   );
-  return review;
+  // What an earlier run has deleted can't be judged any more, and older versions have left no verdict.
+  const wasIrreversible = !plan.isDraft && (plan.state.isIrreversible ?? writes.mayReplace);
+  return { ...review, isIrreversible: wasIrreversible || review.losses.length > 0 };
 }
 
 async function ask({ context, signal }: Run): Promise<void> {
@@ -301,9 +313,12 @@ async function execute(
       `the plan may have the only copy of those values, so it stays in ${await plan.setAside()}\n`,
     );
   else await plan.remove();
-  const { counts, seenRevision } = plan.state;
+  const { counts, isIrreversible, seenRevision } = plan.state;
+  const undo = isIrreversible
+    ? "no revert undoes what Kubernetes now does outside the store"
+    : `to undo this, revert --to ${seenRevision}`;
   stderr.write(
-    `reverted ${keysText(writes - changed)}, and left ${changed + counts.leave}; to undo this, revert --to ${seenRevision}\n`,
+    `reverted ${keysText(writes - changed)}, and left ${changed + counts.leave}; ${undo}\n`,
   );
   return changed;
 }

@@ -35,12 +35,16 @@ export interface PlanHead {
   readonly seenRevision: number;
   /** Whether each key gets a revision of its own. */
   readonly isOneByOne: boolean;
+  /** Absent in a plan of 0.7.0 or older. */
+  readonly isOnlyMissing?: boolean;
 }
 
 export interface Progress {
   /** How many of the steps that write are done, and how many of those have found their key changed. */
   readonly done: number;
   readonly conflicts: number;
+  /** Whether the writes have effects outside the store. Absent in a plan of 0.7.0 or older. */
+  readonly isIrreversible?: boolean;
   /** The session of the next transaction, which may have been sent already. */
   readonly session?: { readonly id: number; readonly sequence: number } | undefined;
 }
@@ -173,8 +177,8 @@ export class RevertPlan {
     }
   }
 
-  async adopt(path: string): Promise<void> {
-    await this.save(this.#state);
+  async adopt(path: string, isIrreversible: boolean): Promise<void> {
+    await this.save({ ...this.#state, isIrreversible });
     await rename(this.#path, path).catch((thrown: unknown) => {
       throw new ExitError(
         "refused",

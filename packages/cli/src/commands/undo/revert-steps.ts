@@ -3,6 +3,8 @@ import type { TxnOperationBody } from "@caucus/api";
 import type { ListEntry } from "@caucus/client";
 import { type Difference, type KeyName, keyText, transitionText } from "./differences.ts";
 import type { Lasting } from "./key-source.ts";
+import { readKubernetesObject } from "./kubernetes-object.ts";
+import { kubernetesRootOf } from "./kubernetes-place.ts";
 
 export interface Step extends KeyName {
   readonly action: "create" | "overwrite" | "delete" | "leave";
@@ -13,6 +15,8 @@ export interface Step extends KeyName {
   readonly put?: Pick<ListEntry, "encoding" | "flags" | "value"> | undefined;
   /** Marks a key that is left although it was permanent, so that the revert falls short. */
   readonly wasPermanent?: true | undefined;
+  /** Set if only the present value shows that the key belongs to a Kubernetes. */
+  readonly kubernetesRoot?: string | undefined;
 }
 
 /** Consul's clients mark locks and semaphores so. A semaphore's key lists its holders, but has none itself. */
@@ -38,8 +42,35 @@ export async function stepOf(
   }
   if (hasValue(present, put)) return undefined;
   const detail = transitionText(present, past && { ...past, holder: undefined });
-  if (put === undefined) return { action: "delete", ...seen, detail };
-  return { action: present ? "overwrite" : "create", ...seen, detail, put };
+  const kubernetesRoot =
+    rootOf(key, put) === undefined && present !== undefined ? rootOf(key, present) : undefined;
+  if (put === undefined) return { action: "delete", ...seen, detail, kubernetesRoot };
+  return { action: present ? "overwrite" : "create", ...seen, detail, put, kubernetesRoot };
+}
+
+/** What `--only-missing` makes of a step. An object of Kubernetes is as good as missing once its deletion has begun. */
+export function sparingStep(step: Step, { after, before, key }: Difference): Step | undefined {
+  if (before === undefined) return undefined;
+  if (after === undefined) return step;
+  if (step.action === "overwrite" && rootOfStep(step) !== undefined) {
+    const [past, present] = [before, after].map(({ encoding, value }) =>
+      readKubernetesObject(Buffer.from(value, encoding), key),
+    );
+    if (present?.isTerminating && present.uid === past?.uid) return step;
+  }
+  const { keyEncoding, modRevision } = step;
+  const detail = "it has changed, but is not missing";
+  return { action: "leave", key, keyEncoding, modRevision, detail };
+}
+
+/** The prefix of the Kubernetes that the key belongs to, if it does. */
+export function rootOfStep({ key, kubernetesRoot, put }: Step): string | undefined {
+  return kubernetesRoot ?? rootOf(key, put);
+}
+
+function rootOf(key: string, side: Step["put"]): string | undefined {
+  if (!key.startsWith("/")) return undefined;
+  return kubernetesRootOf(key, side && Buffer.from(side.value, side.encoding));
 }
 
 /** Whether a key has this value and these flags, or both are missing. */

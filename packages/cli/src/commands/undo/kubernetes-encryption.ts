@@ -1,0 +1,55 @@
+/** One value that the API server can't decrypt fails all lists and watches of its resource. */
+import { CaucusError } from "@caucus/base";
+import type { KeySource } from "./key-source.ts";
+import { encryptionKeyOf, type KubernetesObject } from "./kubernetes-object.ts";
+import { placeOf } from "./kubernetes-place.ts";
+
+/**
+ * Names each key of encryption that the written objects of a resource use, and no present one does. An API
+ * server may be configured differently for each resource, and reads plain values only with the provider `identity`.
+ */
+export async function encryptionWarnings(
+  written: Iterable<readonly [string, KubernetesObject | undefined]>,
+  present: KeySource,
+): Promise<string[]> {
+  const used = new Map<string, Set<string>>();
+  for (const [key, object] of written) {
+    if (object === undefined || !(object.isReadable || object.isOpaque)) continue;
+    const { home, resource } = placeOf(key, object);
+    const prefix = `${home}${resource}/`;
+    used.set(prefix, (used.get(prefix) ?? new Set<string>()).add(object.encryptionKey));
+  }
+  const warnings: string[] = [];
+  for (const [prefix, keys] of used)
+    for (const key of await unusedBelow(prefix, keys, present)) {
+      const [state, needed] =
+        key === ""
+          ? ["are not encrypted, unlike the present ones", "the provider identity"]
+          : [`use the encryption key ${key}, which no present object there is known to use`, "it"];
+      warnings.push(
+        `values for ${prefix} ${state}: unless every API server still has ${needed}, all lists and watches of that resource will fail`,
+      );
+    }
+  return warnings;
+}
+
+/** Reads only until it has seen all keys, which is mostly one page. */
+async function unusedBelow(
+  prefix: string,
+  keys: ReadonlySet<string>,
+  present: KeySource,
+): Promise<string[]> {
+  const unused = new Set(keys);
+  let hasObjects = false;
+  try {
+    for await (const page of present.pages({ prefix }, await present.latest({ prefix }))) {
+      for (const { encoding, value } of page)
+        unused.delete(encryptionKeyOf(Buffer.from(value, encoding)));
+      hasObjects ||= page.length > 0;
+      if (unused.size === 0) break;
+    }
+  } catch (thrown) {
+    if (CaucusError.from(thrown).code !== "permission_denied") throw thrown;
+  }
+  return [...unused].filter((key) => key !== "" || hasObjects);
+}
