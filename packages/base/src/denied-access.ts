@@ -1,6 +1,7 @@
 /** Explains why the system has denied this process a file, and what to do about it. */
 import { accessSync, constants, readlinkSync, type Stats, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { shellWord } from "./shell-word.ts";
 
 /** Calls that need the right to change the directory, and none on the file itself. */
 const OF_DIRECTORY = ["mkdir", "rename", "rmdir", "unlink"];
@@ -69,16 +70,12 @@ function remedy(
   const isOwn = stats.uid === uid;
   if (isOwn ? ((stats.mode >> 6) & needed) === needed : allows(needed))
     return "The mode allows it, so look at SELinux, AppArmor, and the options of the mount";
-  if (isOwn) return `Run: chmod u+rwX ${quoted(path)}`;
+  if (isOwn) return `Run: chmod u+rwX ${shellWord(path)}`;
   // A directory above may be shared, such as /var/lib, and must not change hands.
   if (created !== undefined && allows(X_OK))
-    return `Run as root: install -d -m 700 -o ${uid} -g ${gid} ${quoted(created)}`;
-  const chown = `chown ${isWanted && isDirectory ? "-R " : ""}${uid}:${gid} ${quoted(path)}`;
+    return `Run as root: install -d -m 700 -o ${uid} -g ${gid} ${shellWord(created)}`;
+  const chown = `chown ${isWanted && isDirectory ? "-R " : ""}${uid}:${gid} ${shellWord(path)}`;
   return `If it is only for Caucus, run as root: ${chown} (in Kubernetes, set fsGroup); otherwise give this user access, or choose another path`;
-}
-
-function quoted(path: string): string {
-  return /^[\w./@+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
 
 function attempt<Result>(call: () => Result): Result | undefined {

@@ -6,10 +6,28 @@ export const SIGNATURE_BYTES = 264;
 const RESAVE = "save it as UTF-8";
 
 const OF_CONSUL =
-  "give it to consul snapshot restore, and copy that Consul with caucus import --from-consul. One that was saved from Caucus is read by caucus restore";
+  "give it to consul snapshot restore, and copy that Consul with caucus import --from-consul";
+
+const OURS =
+  "it is a backup of Caucus; caucus restore FILE --data-dir DIR makes a new cluster of it, and caucus kv revert PREFIX --backup FILE takes keys from it";
+
+const SAVED_AS_TEXT =
+  "it is a backup that was damaged by being saved as text, as with > in PowerShell, or in another way; make one with caucus backup FILE";
+
+const AUDIT_LOG = "it is an audit log, which caucus audit verify reads";
+
+const IMPORTED = "which caucus import FILE reads, without --data-dir";
 
 const packed = (tool: string): string =>
   `it is compressed with ${tool}; unpack it first, as with ${tool} -dc`;
+
+/** Only the first line shows whether a backup was saved as text, which changes its end or what precedes it. */
+const BACKUP = new RegExp(`^${hexOf("caucus-backup-")}(3\\d )+0a `);
+
+/** What `consul snapshot save` gets from Caucus is not compressed within its gzip, and names no owner in its tar. */
+const BACKUP_IN_ARCHIVE = new RegExp(
+  `^(1f 8b 08 (.. ){12})?${hexOf("meta.json")}(00 ){91}${hexOf("0000600\0\0")}`,
+);
 
 const BOLT = /^(.. ){16}ed da 0c ed /;
 
@@ -21,6 +39,8 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
     /^((?!00).. 00 ){2}|^(00 (?!00).. ){2}/,
     `it looks like UTF-16 without a byte order mark; ${RESAVE}`,
   ],
+  [BACKUP, OURS],
+  [BACKUP_IN_ARCHIVE, OURS],
   // The gzip of Go, with neither a name nor a date.
   [/^1f 8b 08 (00 ){6}ff /, `${packed("gzip")}. If it is a snapshot of Consul, ${OF_CONSUL}`],
   [/^1f 8b /, packed("gzip")],
@@ -34,7 +54,7 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
   [/^37 7a bc af 27 1c /, "it is a 7z archive; unpack it first"],
   [startingWith("meta.json\0"), `it is a snapshot of Consul; ${OF_CONSUL}`],
   [/^(.. ){257}75 73 74 61 72 (00|20 20 00) /, "it is a tar archive; unpack it first"],
-  [startingWith("caucus-backup-"), "it is a Caucus backup, which caucus restore reads"],
+  [startingWith("caucus-backup-"), SAVED_AS_TEXT],
   [
     BOLT,
     "it is a database or snapshot of etcd; caucus import FILE --data-dir DIR makes a new cluster of it",
@@ -67,16 +87,11 @@ export function otherThanText(head: Uint8Array): string | undefined {
 
 /** Patterns of the text that people give in place of a backup. The first match counts. */
 const TEXTS: readonly (readonly [RegExp, string])[] = [
-  [
-    /^caucus-backup-/,
-    "it is a backup that was damaged by being saved as text, as with > in PowerShell, or in another way; make one with caucus backup FILE",
-  ],
-  [/^\{\s*"header"/, "it is a dump of etcd, which caucus import reads"],
-  [
-    /^\[\s*\{\s*"(key|Key|LockIndex|CreateIndex)"/,
-    "it is a dump of Consul, which caucus import reads",
-  ],
-  [/^\{\s*"(key|value)"/, "it is an export, which caucus import reads"],
+  [/^caucus-backup-/, SAVED_AS_TEXT],
+  [/^\{"seq":\d+,"prev":/, AUDIT_LOG],
+  [/^\{\s*"header"/, `it is a dump of etcd, ${IMPORTED}`],
+  [/^\[\s*\{\s*"(key|Key|LockIndex|CreateIndex)"/, `it is a dump of Consul, ${IMPORTED}`],
+  [/^\{\s*"(key|value)"/, `it is an export, ${IMPORTED}`],
   [/^\{.*"(status|error|code)"/s, "it looks like the error that a server has answered; read it"],
   [/^<(!doctype|html)/i, "it is a web page, such as the error of a proxy"],
   [/^-----BEGIN (AGE|PGP) /, "it is encrypted; decrypt it first"],
@@ -86,6 +101,7 @@ const TEXTS: readonly (readonly [RegExp, string])[] = [
 
 /** The same for a reader of a binary format, once it has seen that the input is not its own. */
 export function otherThanBinary(head: Uint8Array): string | undefined {
+  if (BACKUP.test(hexOf(head.subarray(0, SIGNATURE_BYTES)))) return OURS;
   // Without its mark and its zeros, ASCII is the same in every encoding.
   const text = String.fromCharCode(...head.subarray(0, SIGNATURE_BYTES))
     .replace(/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)(.*)/s, (_, __, rest) => rest.replaceAll("\0", ""))
@@ -94,15 +110,23 @@ export function otherThanBinary(head: Uint8Array): string | undefined {
   return other?.endsWith(RESAVE) ? undefined : other;
 }
 
+/** The same for the reader of audit logs. Their first line may be torn or altered, which is that reader's to report. */
+export function otherThanAuditLog(head: Uint8Array): string | undefined {
+  const other = otherThanBinary(head);
+  return other?.endsWith(IMPORTED) ? other : otherThanText(head);
+}
+
 /** Whether the bytes begin a database of bbolt, as a snapshot of etcd does. */
 export function isOfBolt(head: Uint8Array): boolean {
   return BOLT.test(hexOf(head.subarray(0, SIGNATURE_BYTES)));
 }
 
 function startingWith(text: string): RegExp {
-  return new RegExp(`^${hexOf([...text].map((character) => character.charCodeAt(0)))}`);
+  return new RegExp(`^${hexOf(text)}`);
 }
 
-function hexOf(bytes: Iterable<number>): string {
+function hexOf(content: Uint8Array | string): string {
+  const bytes =
+    typeof content === "string" ? [...content].map((one) => one.charCodeAt(0)) : content;
   return Array.from(bytes, (byte) => `${byte.toString(16).padStart(2, "0")} `).join("");
 }

@@ -1,6 +1,12 @@
 /** What other packages of Caucus need. It is not offered to users, and may change. */
 export { areEqualBytes } from "./equal-bytes.ts";
-export { isOfBolt, otherThanBinary, otherThanText, SIGNATURE_BYTES } from "./file-signatures.ts";
+export {
+  isOfBolt,
+  otherThanAuditLog,
+  otherThanBinary,
+  otherThanText,
+  SIGNATURE_BYTES,
+} from "./file-signatures.ts";
 export { everySecond, untilMultipleMs } from "./housekeeping.ts";
 export { noteLag, takeLags } from "./loop-lag.ts";
 export {
@@ -18,5 +24,6 @@ export {
 export { partitionPoint } from "./partition-point.ts";
 export { terminalText } from "./printable.ts";
 export { Semaphore } from "./semaphore.ts";
+export { shellWord } from "./shell-word.ts";
 export { TickBudget } from "./tick-budget.ts";
 export { parseU64 } from "./unsigned.ts";

@@ -4,11 +4,14 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
-import { gzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { needs } from "@caucus/base/testing/internal";
-import { parseValue, withSubcommands } from "@caucus/cli-base/internal";
+import { newClusterText, parseValue, withSubcommands } from "@caucus/cli-base/internal";
+import { asConsulArchive } from "@caucus/node/internal";
 import { COMMANDS, loadAll } from "../src/commands.ts";
 import { CAUCUS_BIN } from "../testing/caucus-process.ts";
 import { type RunOptions, runCommand } from "../testing/run-command.ts";
@@ -280,4 +283,43 @@ test("the readers of backups and audit logs name what they were given instead", 
     (await runCommand(["audit", "verify", file, "--offline"])).err,
     /no audit log.*gzip/,
   );
+});
+
+test("a reader that is given another command's file names that command, and sees no damage", async (t) => {
+  const folder = scratch(t);
+  const backup = Buffer.concat([Buffer.from("caucus-backup-2\n"), Buffer.alloc(600, 1)]);
+  const manifest = { cluster: "c", revision: 1, term: 1 } as Parameters<typeof asConsulArchive>[1];
+  const archive = await buffer(asConsulArchive(Readable.from([backup]), manifest));
+  const ofBackups = ["restore FILE --data-dir DIR", "backup verify FILE", "export --backup FILE"];
+  const [ofEtcd, ofKeys, ofAudit] = [
+    "import FILE --data-dir DIR",
+    "import FILE",
+    "audit verify FILE --offline",
+  ];
+  const bolt = Buffer.from(`${"00".repeat(16)}edda0ced`, "hex");
+  const restore = /backup of Caucus; caucus restore/;
+  for (const [name, content, readers, named] of [
+    ["a", backup, [ofEtcd, ofKeys, ofAudit], restore],
+    ["b.gz", gzipSync(backup), [ofEtcd, ofAudit], restore],
+    ["c", archive, [ofEtcd, ofKeys, ofAudit], restore],
+    ["d", gunzipSync(archive), [ofEtcd, ofKeys, ofAudit], restore],
+    ["e", bolt, [...ofBackups, ofAudit], /caucus import FILE --data-dir/],
+    ["f", '{"key":"a"}\n', [...ofBackups, ofEtcd, ofAudit], /import FILE reads, without/],
+    ["g", '{"seq":1,"prev":"0","status":1}\n', [...ofBackups, ofEtcd, ofKeys], /audit verify/],
+  ] as const) {
+    const paths: Record<string, string> = { FILE: join(folder, name), DIR: join(folder, "data") };
+    writeFileSync(join(folder, name), content);
+    for (const reader of readers) {
+      const { err } = await runCommand(reader.split(" ").map((word) => paths[word] ?? word));
+      assert.match(err, named, `${reader} of ${name}: ${err}`);
+      assert.doesNotMatch(err, /damaged/);
+    }
+  }
+});
+
+test("a suggested command can be pasted, whatever the name of its directory", async () => {
+  const node = { cluster: "c", label: 1, revision: 1, tokens: 0, isSecured: false };
+  const directory = "/it's my $HOME/*";
+  const word = /--data-dir (.*) --listen HOST/.exec(newClusterText(node, directory))?.[1];
+  assert.equal((await promisify(execFile)("sh", ["-c", `printf %s ${word}`])).stdout, directory);
 });

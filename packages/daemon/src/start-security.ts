@@ -1,7 +1,9 @@
 /** Secures a node if it has a secret, and keeps one without a secret from facing a network. */
+
 import { stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, isLoopback, type Logger, parseAddress } from "@caucus/base";
+import { shellWord } from "@caucus/base/internal";
 import { resolveHost } from "@caucus/base/resolve-host";
 import {
   type Environment,
@@ -149,7 +151,9 @@ export async function firstBeyondLoopback(
 async function warnIfReadable(path: string, logger: Logger): Promise<void> {
   const { mode } = await stat(path);
   if (process.platform === "win32" || (mode & 0o006) === 0) return;
-  logger.warn(`the secret is open to every user of this machine; run: chmod 600 ${path}`);
+  logger.warn(
+    `the secret is open to every user of this machine; run: chmod 600 ${shellWord(path)}`,
+  );
 }
 
 /** Runs `work` now, and again `pauseMs` after each run. */

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
+import { shellWord } from "@caucus/base/internal";
 
 /** The paths of a member's files in its data directory. */
 export interface DataDirectory {
@@ -49,7 +50,7 @@ export function forgetfulAdvice(root: string): string {
   return (
     "This member may have lost votes or writes that it had confirmed to the others, so it " +
     `refuses to start from ${root}. Once the rest of the cluster is healthy, run ` +
-    `"caucus rejoin --discard-data --data-dir ${root}". This removes the data, and the node ` +
+    `"caucus rejoin --discard-data --data-dir ${shellWord(root)}". This removes the data, and the node ` +
     "rejoins the cluster as a learner with a new key"
   );
 }
@@ -58,7 +59,7 @@ export function forgetfulAdvice(root: string): string {
 export function divergedAdvice(root: string): string {
   return (
     `Nothing more is written to ${root}: keep a copy of it for as long as its writes may be needed. ` +
-    `Then run "caucus rejoin --discard-data --data-dir ${root}". The node rejoins the cluster as a ` +
+    `Then run "caucus rejoin --discard-data --data-dir ${shellWord(root)}". The node rejoins the cluster as a ` +
     "learner, and receives the data of the others"
   );
 }

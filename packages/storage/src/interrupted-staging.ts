@@ -1,7 +1,9 @@
 /** Recognizes what a killed `restore`, `recover` or import has left in a data directory. */
+
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
+import { shellWord } from "@caucus/base/internal";
 import { dataDirectory } from "./data-directory.ts";
 
 /** The folder in which new storage is built. */
@@ -44,7 +46,7 @@ export function refuseInterrupted(root: string): void {
   if (kept !== undefined) {
     throw new CaucusError(
       "conflict",
-      `a recovery of ${root} seems to have been interrupted, and ${kept} may have the only copy of the data. Delete and move nothing, but run "caucus recover --data-dir ${root}", which puts the old data back and says how to go on`,
+      `a recovery of ${root} seems to have been interrupted, and ${kept} may have the only copy of the data. Delete and move nothing, but run "caucus recover --data-dir ${shellWord(root)}", which puts the old data back and says how to go on`,
     );
   }
   const [own, stage] = [partsIn(root), join(root, STAGE)];

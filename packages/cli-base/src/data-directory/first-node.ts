@@ -1,6 +1,7 @@
 /** What the commands share that make the first node of a new cluster: options, errors and advice. */
 
 import { CaucusError } from "@caucus/base";
+import { shellWord } from "@caucus/base/internal";
 import { ExitError, isDiskFull, systemCode } from "../command/exit-codes.ts";
 import type { AnySchema } from "../options/option-schema.ts";
 import { deniedDirectory } from "./denied-directory.ts";
@@ -40,7 +41,7 @@ export function newClusterText(
         ]),
     ...(isSecured ? ["The cluster requires a secret, either the old one or a new one."] : []),
     "Start it, let the others join with empty directories, and restart the clients:",
-    `  caucus node --id ${label} --data-dir ${directory} --listen HOST:PORT${flags}`,
+    `  caucus node --id ${label} --data-dir ${shellWord(directory)} --listen HOST:PORT${flags}`,
     `  caucus node --id N --data-dir EMPTY --listen … --join HOST:PORT${flags}`,
     "Options are not part of the data: add those that you need, such as --etcd-addr, --dns-addr or --hold-state-level.",
   ].join("\n");

@@ -1,5 +1,6 @@
 /** What an import from etcd prints: what it has found, what differs, and the command that starts the copy. */
 
+import { shellWord } from "@caucus/base/internal";
 import { tableText } from "@caucus/cli-base/internal";
 import type { EtcdRights } from "@caucus/etcd/internal";
 import { DEFAULT_RETENTION, type Followed } from "@caucus/node/internal";
@@ -70,7 +71,7 @@ export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
     "",
     `Node ${created.label} is the only member of the new cluster ${created.cluster}, which begins at revision ${created.revision}.`,
     "Stop etcd, start that node, and let the others join with empty directories:",
-    `  caucus node --id ${created.label} --data-dir ${place.directory} --listen HOST:PORT${flags}`,
+    `  caucus node --id ${created.label} --data-dir ${shellWord(place.directory)} --listen HOST:PORT${flags}`,
     `  caucus node --id N --data-dir EMPTY --listen … --join HOST:PORT${flags}`,
     ...legendLines(report),
     ONE_DISK,

@@ -45,6 +45,8 @@ export async function readInput(
     );
   }
   const first = next.value;
+  if (given === "auto" && /^\{"seq":\d+,"prev":/.test(first))
+    throw new ExitError("usage", "it is an audit log, which caucus audit verify reads");
   async function* lines(): AsyncGenerator<string> {
     for (let count = 0; count < blanks; count++) yield "";
     yield first;

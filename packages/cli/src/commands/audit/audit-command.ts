@@ -2,8 +2,9 @@
 
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
+import { constants, gunzipSync } from "node:zlib";
 import { CaucusError, printable } from "@caucus/base";
-import { otherThanText, SIGNATURE_BYTES } from "@caucus/base/internal";
+import { otherThanAuditLog, SIGNATURE_BYTES } from "@caucus/base/internal";
 import {
   type AnySchema,
   type CliCommand,
@@ -38,6 +39,9 @@ const VERIFY_SCHEMA = {
   },
   ...CLIENT_SCHEMA,
 } as const satisfies AnySchema;
+
+/** With its name and its tables, gzip takes more bytes than it gives at first. */
+const PACKED_HEAD_BYTES: number = 8 * SIGNATURE_BYTES;
 
 type VerifyFlags = FlagsOf<typeof VERIFY_SCHEMA>;
 
@@ -74,10 +78,12 @@ const VERIFY = defineCommand({
 
 /** Otherwise, the wrong file would be reported as a log that somebody has altered. */
 async function refuseOtherFile(file: string): Promise<void> {
-  if (file.endsWith(".gz")) return;
-  // After a rotation, only the rotated forms may exist.
-  const head = await buffer(createReadStream(file, { end: SIGNATURE_BYTES })).catch(() => {});
-  const other = head && otherThanText(head);
+  // After a rotation, only the rotated forms may exist. A damaged archive is reported with the log.
+  const other = await buffer(createReadStream(file, { end: PACKED_HEAD_BYTES }))
+    .then((head) =>
+      file.endsWith(".gz") ? gunzipSync(head, { finishFlush: constants.Z_SYNC_FLUSH }) : head,
+    )
+    .then(otherThanAuditLog, () => undefined);
   if (other) throw new ExitError("failure", `${file} is no audit log: ${other}`);
 }
 

@@ -1,4 +1,5 @@
 /** The output of the demo: its own lines, and the log lines of its nodes. */
+import { shellWord } from "@caucus/base/internal";
 import type { Environment } from "@caucus/cli-base/internal";
 import { createLinePrinter, type TextSink, wantsColour } from "@caucus/cli-base/internal/logger";
 import { HOST } from "./demo-ports.ts";
@@ -101,7 +102,7 @@ export interface DemoNodeView {
  */
 export function commandAsStarted(script: string, environment: Environment): string {
   if (environment["npm_command"] !== undefined) return "npx caucus";
-  return script.endsWith(".js") ? `node ${quoted(script)}` : "caucus";
+  return script.endsWith(".js") ? `node ${shellWord(script)}` : "caucus";
 }
 
 /** Commands to try. The lines have no prefix, so that they can be copied. */
@@ -115,7 +116,7 @@ export function welcomeText(
   const curl =
     files === undefined
       ? "curl"
-      : `curl --cacert ${quoted(files.caFile)} -H @${quoted(files.headerFile)}`;
+      : `curl --cacert ${shellWord(files.caFile)} -H @${shellWord(files.headerFile)}`;
   const json = "-H 'Content-Type: application/json'";
   return [
     "",
@@ -157,7 +158,7 @@ function etcdctl(nodes: readonly DemoNodeView[], files: DemoFiles | undefined): 
   const command = `etcdctl --endpoints ${endpoints.join(",")}`;
   if (files === undefined) return command;
   // A variable keeps the token out of the list of processes.
-  return `ETCDCTL_USER="demo:$(cat ${quoted(files.tokenFile)})" ${command} --cacert ${quoted(files.caFile)}`;
+  return `ETCDCTL_USER="demo:$(cat ${shellWord(files.tokenFile)})" ${command} --cacert ${shellWord(files.caFile)}`;
 }
 
 function securityLines(
@@ -165,18 +166,13 @@ function securityLines(
   { caFile, secretFile, tokenFile }: DemoFiles,
   caucus: string,
 ): string[] {
-  const ca = quoted(caFile);
+  const ca = shellWord(caFile);
   return [
     "Without the token you get 401. With the secret you are root:",
     "",
     `  curl --cacert ${ca} ${endpoint}/api/read/hello`,
-    `  ${caucus} kv get hello --endpoint ${endpoint} --ca-file ${ca} --token-file ${quoted(tokenFile)}`,
-    `  ${caucus} auth token list --endpoint ${endpoint} --secret-file ${quoted(secretFile)}`,
+    `  ${caucus} kv get hello --endpoint ${endpoint} --ca-file ${ca} --token-file ${shellWord(tokenFile)}`,
+    `  ${caucus} auth token list --endpoint ${endpoint} --secret-file ${shellWord(secretFile)}`,
     "",
   ];
-}
-
-/** As one word of a shell. */
-function quoted(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }

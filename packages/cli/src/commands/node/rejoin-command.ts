@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
+import { shellWord } from "@caucus/base/internal";
 import {
   type AnySchema,
   type CliCommand,
@@ -64,7 +65,7 @@ async function runRejoin(flags: RejoinFlags, context: CommandContext): Promise<E
   context.stdout.write(
     `The data in ${root} was removed. Start the node again with the address of another member. It\n` +
       "returns to its cluster, and never creates another one:\n" +
-      `  caucus node --id ${id} --data-dir ${root} --join HOST:PORT …\n`,
+      `  caucus node --id ${id} --data-dir ${shellWord(root)} --join HOST:PORT …\n`,
   );
   return "ok";
 }

@@ -2,6 +2,7 @@
  * Ends the service of a node whose cluster was created by mistake, and saves what was written to
  * it.
  */
+import { shellWord } from "@caucus/base/internal";
 import type { LogIndex } from "@caucus/raft";
 import type { OpenedStorage } from "@caucus/storage";
 import type { RaftMember } from "../../replica/raft-member.ts";
@@ -56,7 +57,7 @@ export class ClusterShutdown {
     const empty =
       dataDirectory === undefined
         ? "start this node again"
-        : `stop this node, run "caucus rejoin --discard-data --data-dir ${dataDirectory}" and start it`;
+        : `stop this node, run "caucus rejoin --discard-data --data-dir ${shellWord(dataDirectory)}" and start it`;
     return `${this.cause}. ${this.#kept}. To return this node to ${to}, ${empty} with --join ${join}`;
   }
 
