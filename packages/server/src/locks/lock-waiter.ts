@@ -148,7 +148,7 @@ export class LockWaiter implements Sleeper {
   /** Ends early if anything happens. */
   #sleep(untilMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, untilMs - performance.now());
+      const timer = setTimeout(resolve, Math.max(0, untilMs - performance.now()));
       this.#interrupt = () => {
         clearTimeout(timer);
         resolve();

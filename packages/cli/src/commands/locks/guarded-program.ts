@@ -130,6 +130,7 @@ export class GuardedProgram {
   }
 
   async #whileAnyIsLeft(leftMs: () => number): Promise<void> {
-    while (this.signal(0) && leftMs() > 0) await sleep(Math.min(leftMs(), LOOK_EVERY_MS));
+    for (let ms = leftMs(); this.signal(0) && ms > 0; ms = leftMs())
+      await sleep(Math.min(ms, LOOK_EVERY_MS));
   }
 }
