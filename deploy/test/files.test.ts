@@ -8,6 +8,18 @@ test("the generated files are current", () => {
   for (const [path, text] of FILES) assert.ok(textOf(path) === text, `npm run fix writes ${path}`);
 });
 
+test("no example of a proxy cuts the longest blocking query of Consul's API", () => {
+  const longestSeconds = 600 * (1 + 1 / 16);
+  const examples = ["deploy/balancers/haproxy.cfg", "deploy/balancers/nginx.conf"];
+  for (const path of [...examples, "docs/reference/hosting.md"]) {
+    const pattern = /(?:timeout (?:client|server)|proxy_(?:read_)?timeout) (\d+)([sm])/g;
+    const seconds = [...textOf(path).matchAll(pattern)].map(
+      ([, count, unit]) => Number(count) * (unit === "m" ? 60 : 1),
+    );
+    assert.ok(seconds.length > 0 && Math.min(...seconds) > longestSeconds, path);
+  }
+});
+
 test("the image follows the current Node.js 24", () => {
   assert.match(textOf("Dockerfile"), /docker build --pull.*^ARG BASE=\S+\/node:24-/ms);
 });

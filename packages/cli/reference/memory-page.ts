@@ -12,7 +12,7 @@ const MIB = 1_024 * 1_024;
 const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>> = {
   youngGeneration: [
     "V8's young generation",
-    "a maximum, which `--max-semi-space-size` in `NODE_OPTIONS` overrides",
+    "a maximum, which `--max-semi-space-size` in `NODE_OPTIONS` overrides, also for each reader thread",
   ],
   readers: [
     "[reader threads](../design/readers.md)",
