@@ -9,7 +9,7 @@ const OF_CONSUL =
   "give it to consul snapshot restore, and copy that Consul with caucus import --from-consul";
 
 const OURS =
-  "it is a backup of Caucus; caucus restore FILE --data-dir DIR makes a new cluster of it, and caucus kv revert PREFIX --backup FILE takes keys from it";
+  "it is a Caucus backup; caucus restore FILE --data-dir DIR makes a new cluster of it, and caucus kv revert PREFIX --backup FILE takes keys from it";
 
 const SAVED_AS_TEXT =
   "it is a backup that was damaged by being saved as text, as with > in PowerShell, or in another way; make one with caucus backup FILE";

@@ -297,7 +297,7 @@ test("a reader that is given another command's file names that command, and sees
     "audit verify FILE --offline",
   ];
   const bolt = Buffer.from(`${"00".repeat(16)}edda0ced`, "hex");
-  const restore = /backup of Caucus; caucus restore/;
+  const restore = /Caucus backup; caucus restore/;
   for (const [name, content, readers, named] of [
     ["a", backup, [ofEtcd, ofKeys, ofAudit], restore],
     ["b.gz", gzipSync(backup), [ofEtcd, ofAudit], restore],

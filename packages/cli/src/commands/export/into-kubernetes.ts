@@ -8,7 +8,6 @@ import { type GuardFlags, readEach, STOP_CONTROLLERS } from "../undo/kubernetes-
 import { claimKeyOf, type Loss, lossesBetween } from "../undo/kubernetes-losses.ts";
 import { type Objects, readKubernetesObject } from "../undo/kubernetes-object.ts";
 import { kubernetesRootOf } from "../undo/kubernetes-place.ts";
-import type { Existing } from "./key-batches.ts";
 
 /** Remembers which prefixes of Kubernetes had keys before the import wrote to them. */
 export class KubernetesRoots {
@@ -41,8 +40,9 @@ export class KubernetesRoots {
   /** A pipe is written while it is read, so the owners of its objects can't be checked first. */
   async *refuseIn(
     keys: AsyncIterable<ImportedKey>,
-    flags: GuardFlags & { readonly existing: Existing },
+    flags: GuardFlags & { readonly existing: string },
   ): AsyncGenerator<ImportedKey> {
+    const mayReplace = flags.existing === "overwrite";
     const claims: Objects = new Map();
     for await (const one of keys) {
       const isObject = await this.has(one);
@@ -52,7 +52,7 @@ export class KubernetesRoots {
           `line ${one.number} is an object of Kubernetes, and a pipe can't be checked for owners; import a file, or ${STOP_CONTROLLERS}`,
         );
       const [loss] =
-        isObject && !flags.destroyObjects ? await this.#lossesOf(one, flags.existing, claims) : [];
+        isObject && !flags.destroyObjects ? await this.#lossesOf(one, mayReplace, claims) : [];
       if (loss !== undefined)
         throw new ExitError(
           "refused",
@@ -63,14 +63,14 @@ export class KubernetesRoots {
   }
 
   /** Judges one object by itself. `claims` collects those of earlier lines, which may not be written yet. */
-  async #lossesOf(line: ImportedKey, existing: Existing, claims: Objects): Promise<Loss[]> {
+  async #lossesOf(line: ImportedKey, mayReplace: boolean, claims: Objects): Promise<Loss[]> {
     const key = line.key.toString();
     const object = readKubernetesObject(line.value, key);
     const claimKey = claimKeyOf(key, object);
     const isClaim = object.volume !== "";
-    if (existing !== "overwrite" && claimKey === undefined && !isClaim) return [];
+    if (!mayReplace && claimKey === undefined && !isClaim) return [];
     const before = await readEach(clusterSource(this.#client), [key, claimKey ?? []].flat());
-    if (existing !== "overwrite" && before.has(key)) return [];
+    if (!mayReplace && before.has(key)) return [];
     if (isClaim) claims.set(key, object);
     const claim = claims.get(claimKey ?? "");
     if (claimKey !== undefined && claim !== undefined) before.set(claimKey, claim);
