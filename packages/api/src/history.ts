@@ -13,7 +13,8 @@ const policy = {
   age_max_ms: {
     type: "integer",
     minimum: 0,
-    description: "How long revisions are kept, in milliseconds. 0: no limit. Default one hour.",
+    description:
+      "How long revisions are kept, in milliseconds. 0: no limit. Default one hour, or no limit if a member serves etcd's API.",
   },
   bytes_max: {
     type: "integer",

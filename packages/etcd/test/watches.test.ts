@@ -265,3 +265,25 @@ describe("a member with large events", () => {
     assert.deepEqual(await call.next(), { end: "OK" });
   });
 });
+
+describe("a member that stops", () => {
+  it("E70: tells their progress to the watches that could not resume, and to no others", async () => {
+    await using own = await startMember();
+    const call = await watch(own.connect(), under("quiet/"), under("busy/"));
+    await putAll(own, ["other/a"]);
+    const revision = await putAll(own, ["other/b"]);
+    await own.node.service.write({ kind: "compact", revision });
+    const latest = await putAll(own, ["busy/a"]);
+    assert.deepEqual(keysOf(await call.next()), ["busy/a"]);
+    // A watch knows its progress within ten seconds, or as soon as its client asks.
+    call.send(PROGRESS);
+    await call.next();
+    own.server.endStreams();
+    const notice = await call.next();
+    assert.deepEqual(
+      [notice.watch_id ?? 0, notice.header?.revision, keysOf(notice)],
+      [0, latest, []],
+    );
+    assert.equal((await call.next()).end, "(14) etcdserver: server stopped");
+  });
+});

@@ -294,3 +294,20 @@ test("H46: a local wait never answers with less than its client has seen", async
   await get("/api/kv/k?consistency=local&wait=1ms&after_revision=2");
   assert.deepEqual(asked, ["local", "local", "linearizable"]);
 });
+
+test("K180: beside etcd's API, the age stays unlimited unless it is named, and an hour can be chosen", async () => {
+  for (const [body, ageMaxMs] of [
+    [{ revisions_max: 5 }, 0],
+    [{ age_max_ms: 3_600_000 }, 3_600_000],
+  ] as const) {
+    const own = await createApi();
+    const age = async () => (await own.get("/api/kv/retention")).json()["age_max_ms"];
+    assert.equal(await age(), 3_600_000);
+    const command = { kind: "set-client-address", member: "a", address: "a:2379" } as const;
+    await own.service.write(command, { principal: { kind: "member" } });
+    assert.equal(await age(), 0);
+    const type = { "content-type": "application/json" };
+    await own.send("PUT", "/api/kv/retention", type, JSON.stringify(body));
+    assert.equal(await age(), ageMaxMs);
+  }
+});

@@ -97,3 +97,19 @@ test("a change of the policy keeps the limits that it does not name", () => {
   applyEnvelope(state, encodeEnvelope({ command, session: undefined, elapsedMs: 1 }));
   assert.deepEqual(readRetention(state), { revisionsMax: 9, ageMaxMs: 0, bytesMax: 7 });
 });
+
+test("K180: where a member serves etcd's API, age compacts nothing until an operator sets a policy", () => {
+  const state = new PendingState(new MapStateStore());
+  const apply = (command: Command, elapsedMs = 1) =>
+    applyEnvelope(state, encodeEnvelope({ command, session: undefined, elapsedMs }));
+  for (const kind of ["report-state-level", "raise-state-level"] as const)
+    apply({ kind, level: 12, members: ["a"] });
+  for (const value of [1, 2, 3])
+    apply({ kind: "put", key: Uint8Array.of(1), value: Uint8Array.of(value) });
+  const plan = () => planCompaction(state, 120 * MINUTE_MS);
+  assert.equal(plan(), 4);
+  apply({ kind: "set-client-address", member: "a", address: "a:2379" });
+  assert.equal(plan(), undefined);
+  apply({ kind: "set-retention", ...DEFAULT_RETENTION, ageMaxMs: 30 * MINUTE_MS });
+  assert.equal(plan(), 4);
+});

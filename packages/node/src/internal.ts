@@ -2,6 +2,7 @@
 
 export { DEFAULT_RETENTION, readOrigins } from "@caucus/kv";
 export {
+  ETCD_RETENTION,
   ETCD_USERS,
   lockDelayMsOf,
   NEARLY_FULL_RATIO,

@@ -200,7 +200,7 @@ export const readEventsAnswer: Read<EventsAnswer> = objectOf({
 export interface Retention {
   /** Number of revisions to keep. 0: no limit. Default 1,000,000. */
   readonly revisionsMax: number;
-  /** How long revisions are kept, in milliseconds. 0: no limit. Default one hour. */
+  /** How long revisions are kept, in milliseconds. 0: no limit. Default one hour, or no limit if a member serves etcd's API. */
   readonly ageMaxMs: number;
   /** Size of the history, in bytes. 0: no limit. Default 1 GiB. */
   readonly bytesMax: number;

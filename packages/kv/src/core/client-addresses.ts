@@ -50,6 +50,11 @@ export function readClientAddress(reader: PointReader, member: string): string {
   return readAll(reader).find((each) => each.member === member)?.address ?? "";
 }
 
+/** Whether a member has reported an address, even if it is down now. @throws DecodeError */
+export function servesEtcd(reader: PointReader): boolean {
+  return readAll(reader).length > 0;
+}
+
 function readAll(reader: PointReader): readonly ClientAddress[] {
   const bytes = reader.get(CLIENT_ADDRESSES_KEY);
   return bytes === undefined ? [] : RECORD.decode(bytes);

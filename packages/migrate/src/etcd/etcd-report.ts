@@ -3,7 +3,7 @@
 import { shellWord } from "@caucus/base/internal";
 import { tableText } from "@caucus/cli-base/internal";
 import type { EtcdRights } from "@caucus/etcd/internal";
-import { DEFAULT_RETENTION, type Followed } from "@caucus/node/internal";
+import { ETCD_RETENTION, type Followed } from "@caucus/node/internal";
 import {
   flagsText,
   type Guards,
@@ -19,7 +19,7 @@ export type EtcdReport = Followed &
   Guards &
   Omit<EtcdRights, "records"> & {
     readonly digest?: string;
-    readonly retention: typeof DEFAULT_RETENTION;
+    readonly retention: typeof ETCD_RETENTION;
   };
 
 export interface EtcdPlace {
@@ -34,7 +34,7 @@ export function etcdReport(copied: Followed, rights: EtcdRights, heldLevel?: num
     ...copied,
     ...told,
     ...withHold(etcdGuards(rights), heldLevel),
-    retention: DEFAULT_RETENTION,
+    retention: ETCD_RETENTION,
   };
 }
 
@@ -78,8 +78,8 @@ export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
   ].join("\n");
 }
 
-function historyText({ retention: { ageMaxMs, bytesMax, revisionsMax } }: EtcdReport): string {
-  return `The history of etcd is not copied. New history is kept for ${ageMaxMs / 60_000} minutes, up to ${revisionsMax} revisions and ${bytesMax / 2 ** 20} MiB; \`caucus kv retention\` changes that.`;
+function historyText({ retention: { bytesMax, revisionsMax } }: EtcdReport): string {
+  return `The history of etcd is not copied. New history is kept up to ${revisionsMax} revisions and ${bytesMax / 2 ** 20} MiB; \`caucus kv retention\` changes that.`;
 }
 
 function guardText({ certificates, hasAuth }: EtcdReport): string {

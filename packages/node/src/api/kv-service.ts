@@ -151,7 +151,10 @@ export interface HistoryStatus {
 export interface HistoryReading extends HistoryStatus {
   /** The latest revision. */
   readonly revision: number;
+  /** The one in force. */
   readonly policy: RetentionPolicy;
+  /** @internal Whether nobody has chosen a policy. */
+  readonly isDefault?: boolean;
 }
 
 export interface WriteResult {

@@ -10,11 +10,10 @@ import {
   oldestRevision,
   type PointReader,
   readCounters,
-  readRetention,
   revisionProblem,
   type StateReader,
 } from "@caucus/kv";
-import { keyProblem } from "@caucus/kv/internal";
+import { keyProblem, retentionInForce } from "@caucus/kv/internal";
 import type {
   HistoryReading,
   HistoryStatus,
@@ -96,7 +95,8 @@ export function historyStatus(state: PointReader): HistoryStatus {
 
 export function readHistory(state: PointReader): HistoryReading {
   const revision = currentRevision(state);
-  return { ...historyStatus(state), revision, policy: readRetention(state) };
+  const { isChosen, policy } = retentionInForce(state);
+  return { ...historyStatus(state), revision, policy, isDefault: !isChosen };
 }
 
 /** @throws CaucusError `compacted` or `future_revision` */

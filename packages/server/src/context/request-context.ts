@@ -174,6 +174,11 @@ export class RequestContext implements RequestTicket {
     if (error !== undefined) end(error);
   }
 
+  /** Calls `last` before the protocol ends a request whose client will go on elsewhere. */
+  beforeDismissal(last: () => void): void {
+    this.#onEnd?.unshift((error) => isDismissal(error) && last());
+  }
+
   /** Like `onEnd`, for a response that is finished even if the node stops. */
   onRevoked(end: (error: CaucusError) => void): void {
     this.onEnd((error) => error === this.#revocation && end(error));

@@ -146,6 +146,7 @@ export const RETENTION: CliCommand = defineChange({
   summary: "shows or changes how much history is kept",
   about: [
     "History beyond any of the limits is compacted, but the last five minutes are always kept.",
+    "By default, the age is limited to an hour, or not at all if a member serves etcd's API.",
   ],
   schema: RETENTION_SCHEMA,
   isChange: setsLimit,

@@ -26,6 +26,8 @@ export interface OpenWatch {
   stream: WatchStream | undefined;
   /** All of its events up to this revision have been sent. */
   told: number;
+  /** The last revision that its client has seen in an answer to this watch. */
+  known: number;
 }
 
 /** A revision that the node delivers in parts. */

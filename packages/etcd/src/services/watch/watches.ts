@@ -2,6 +2,7 @@
 
 import { Semaphore } from "@caucus/base/internal";
 import { compareBytes, rangeOf } from "@caucus/kv";
+import { oldestSafeRevision } from "@caucus/kv/internal";
 import { onKeys, type WatchEnd, type WatchMessage, type WatchRequest } from "@caucus/node";
 import type { WatchOutlet } from "@caucus/server";
 import { type CallContext, duplex, type Method, pace } from "../../calls/method.ts";
@@ -65,6 +66,7 @@ class Watches {
       this.#progress.close();
       for (const watch of this.#watches.values()) this.#remove(watch);
     });
+    context.beforeDismissal(() => this.#tellProgress());
     for (;;) {
       const request = (await exchange.read(WatchRequestSchema))?.requestUnion;
       if (request === undefined) break;
@@ -89,14 +91,21 @@ class Watches {
       if (!exchange.isOpen) return;
       const { fragment: takesFragments, progressNotify: wantsProgress } = request;
       const id = this.#idOf(request);
-      const watch: OpenWatch = { id, takesFragments, wantsProgress, stream: undefined, told: 0 };
+      const watch: OpenWatch = {
+        id,
+        takesFragments,
+        wantsProgress,
+        stream: undefined,
+        told: 0,
+        known: 0,
+      };
       watch.stream = server.watch(caller, wanted, exchange.socket, this.#outletOf(watch));
       this.#watches.set(id, watch);
       // Some clients resume after the revision of this answer, so it lies before the first event.
       const { position } = watch.stream.watch;
       const latest = (wanted.revision === undefined && position) || member.status().revision;
-      const header = member.header(Math.min(position ?? latest, latest));
-      this.#writer.send({ header, watchId: id, created: true });
+      watch.known = Math.min(position ?? latest, latest);
+      this.#writer.send({ header: member.header(watch.known), watchId: id, created: true });
       this.#progress.added(watch);
     } catch (thrown) {
       const status = endOfStream(thrown);
@@ -169,7 +178,7 @@ class Watches {
 
   #tell(watch: OpenWatch, message: WatchMessage, bytes: Buffer, taken?: () => void): boolean {
     if (message.kind === "events") {
-      if (message.isLast) this.#progress.told(watch, message.revision);
+      if (message.isLast) this.#told(watch, message.revision);
       return this.#writer.sendEvents(watch, message, bytes, taken);
     }
     const isSent =
@@ -177,9 +186,28 @@ class Watches {
       this.#progress.marked(watch, message.revision) &&
       watch.wantsProgress &&
       this.#writer.sendMark(watch, message.revision);
-    if (isSent) this.#progress.told(watch, message.revision);
+    if (isSent) this.#told(watch, message.revision);
     if (taken !== undefined) void (isSent ? this.#writer.taken : Promise.resolve()).then(taken);
     return true;
+  }
+
+  #told(watch: OpenWatch, revision: number): void {
+    watch.known = revision;
+    this.#progress.told(watch, revision);
+  }
+
+  /**
+   * E70: the client of a quiet key would resume from a compacted revision, although it has missed nothing.
+   * Other watches get no notice, because etcd's Go client hands it to a program that may not expect one.
+   */
+  #tellProgress(): void {
+    const state = this.#parts.server.config.access?.view().state;
+    if (state === undefined || this.#watches.size === 0) return;
+    const safe = oldestSafeRevision(state);
+    for (const watch of this.#watches.values()) {
+      if (watch.known < Math.min(safe, watch.told) && this.#writer.sendMark(watch, watch.told))
+        this.#told(watch, watch.told);
+    }
   }
 
   /** `reason`: undefined if a revision was too large. */

@@ -7,10 +7,13 @@ import {
   setRetentionSchema,
 } from "@caucus/api";
 import type { HistoryReading } from "@caucus/node";
+import { DEFAULT_RETENTION } from "@caucus/node/internal";
 import { plain } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
+
+const NO_AGE_LIMIT = { revisionsMax: undefined, ageMaxMs: 0, bytesMax: undefined };
 
 export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): void {
   app.get("/api/kv/retention", plain("credential", retentionSchema), async ({ caller, context }) =>
@@ -23,12 +26,15 @@ export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): 
       ageMaxMs: body.age_max_ms,
       bytesMax: body.bytes_max,
     };
-    await request.caller.keyValues.write(
-      { kind: "set-retention", ...limits },
-      writeOptions(request, config),
-    );
+    const { keyValues } = request.caller;
+    const options = writeOptions(request, config);
+    if (needsBaseline(await keyValues.history(request.context.options), limits.ageMaxMs)) {
+      const unnumbered = { ...options, session: undefined };
+      await keyValues.write({ kind: "set-retention", ...NO_AGE_LIMIT }, unnumbered);
+    }
+    await keyValues.write({ kind: "set-retention", ...limits }, options);
     // Whoever applied the write, this node has applied it too.
-    return historyBody(await request.caller.keyValues.history({ consistency: "local" }));
+    return historyBody(await keyValues.history({ consistency: "local" }));
   });
   app.post("/api/kv/compact", plain("history:compact", compactHistorySchema), async (request) => {
     const { revision } = request.body;
@@ -38,6 +44,18 @@ export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): 
     );
     return { revision: result.revision, oldest_revision: revision };
   });
+}
+
+/**
+ * K180: until a policy is stored, apply starts from the default of an hour, and stores nothing that equals
+ * it. So a choice of that hour, or a change that should leave the age unlimited, needs a stored policy first.
+ */
+function needsBaseline(
+  { isDefault, policy }: HistoryReading,
+  ageMaxMs: number | undefined,
+): boolean {
+  if (isDefault !== true) return false;
+  return ageMaxMs === undefined ? policy.ageMaxMs === 0 : ageMaxMs === DEFAULT_RETENTION.ageMaxMs;
 }
 
 function historyBody({ policy, ...history }: HistoryReading): HistoryBody {

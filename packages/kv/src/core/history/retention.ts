@@ -8,6 +8,7 @@ import { RETENTION_KEY } from "../../model/key-layout.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { RETENTION_RECORD } from "../../wire/state-codec.ts";
+import { servesEtcd } from "../client-addresses.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { isSwept } from "./compaction.ts";
@@ -33,6 +34,32 @@ export const RETENTION_AGE_MIN_MS = 300_000;
 export function readRetention(reader: PointReader): RetentionPolicy {
   const bytes = reader.get(RETENTION_KEY);
   return bytes === undefined ? DEFAULT_RETENTION : RETENTION_RECORD.decode(bytes);
+}
+
+/**
+ * K180: the default where etcd's API is served. Its clients resume a watch after the last revision
+ * that they were told of, however old, and an etcd with default settings never compacts.
+ */
+export const ETCD_RETENTION: RetentionPolicy = { ...DEFAULT_RETENTION, ageMaxMs: 0 };
+
+/** The policy that the leader follows. `isChosen` is false for a default. @throws DecodeError */
+export function retentionInForce(reader: PointReader): {
+  readonly policy: RetentionPolicy;
+  readonly isChosen: boolean;
+} {
+  const isChosen = reader.get(RETENTION_KEY) !== undefined;
+  return {
+    isChosen,
+    policy: !isChosen && servesEtcd(reader) ? ETCD_RETENTION : readRetention(reader),
+  };
+}
+
+/** Revisions before this one are compacted, or the limits of size will soon take them. */
+export function oldestSafeRevision(reader: PointReader): number {
+  const { history } = readCounters(reader);
+  const { bytesMax, revisionsMax } = retentionInForce(reader).policy;
+  const tighter = { bytesMax: 0.9 * bytesMax, revisionsMax: 0.9 * revisionsMax };
+  return history.compactedRevision + surplusRevisions(history, tighter);
 }
 
 /** Returns whether anything changed. */
@@ -63,7 +90,7 @@ export function planCompaction(reader: StateReader, nowMs: number): number | und
   if (level < STATE_LEVEL.history || !isSwept(history)) return undefined;
   const first = eventsFrom(reader, history.compactedRevision);
   if (first === undefined) return undefined;
-  const policy = readRetention(reader);
+  const { policy } = retentionInForce(reader);
   const { revision } = first;
   const surplus = surplusRevisions(history, policy);
   const old = nowMs - RETENTION_AGE_MIN_MS;
@@ -106,7 +133,7 @@ function eventsFrom(reader: StateReader, revision: number): RevisionEvents | und
 /** How many of the oldest revisions must go, whatever their age. */
 function surplusRevisions(
   { bytes, revisions }: { readonly bytes: number; readonly revisions: number },
-  { bytesMax, revisionsMax }: RetentionPolicy,
+  { bytesMax, revisionsMax }: Omit<RetentionPolicy, "ageMaxMs">,
 ): number {
   const tooMany = revisionsMax > 0 ? revisions - revisionsMax : 0;
   const tooLarge =
