@@ -14,7 +14,7 @@ export class BriefReport {
   readonly #files: number;
   readonly #beganMs = performance.now();
   #filesDone = 0;
-  #passed = 0;
+  #ended = 0;
   #failed = 0;
   #drawnMs = 0;
 
@@ -25,10 +25,6 @@ export class BriefReport {
 
   /** Resolves when all tests have ended. */
   async follow(events: TestsStream): Promise<void> {
-    events.on("test:pass", ({ details, skip }) => {
-      if (details.type !== "suite" && skip === undefined) this.#passed++;
-      if (performance.now() >= this.#drawnMs + REDRAW_MS) this.#print("");
-    });
     events.on("test:fail", ({ details: { error }, name, todo }) => {
       if (todo !== undefined || Reflect.get(error, "failureType") === "subtestsFailed") return;
       this.#failed++;
@@ -39,6 +35,12 @@ export class BriefReport {
     events.on("test:stderr", ({ message }) => this.#print(message));
     for await (const _ of events);
     if (this.#output.isTTY) this.#output.write(CLEAR_LINE);
+  }
+
+  /** The runner holds a file's results back until the files before it have ended, but not this. */
+  testEnded(): void {
+    this.#ended++;
+    if (performance.now() >= this.#drawnMs + REDRAW_MS) this.#print("");
   }
 
   fileEnded(): void {
@@ -57,6 +59,6 @@ export class BriefReport {
   #progress(): string {
     const percent = Math.floor((100 * this.#filesDone) / this.#files);
     const seconds = Math.round((performance.now() - this.#beganMs) / 1_000);
-    return `${percent} % after ${seconds} s: ${this.#passed} passed and ${this.#failed} failed so far`;
+    return `${percent} % after ${seconds} s: ${this.#ended} run, ${this.#failed} failed`;
   }
 }

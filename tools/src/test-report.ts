@@ -70,6 +70,7 @@ export class TestReport {
     events.on("test:complete", (event) => {
       // The runner also reports each file as a test. The name of that test is the file's path.
       if (unfinished.delete(resolve(event.name))) return brief?.fileEnded();
+      if (event.details.type !== "suite") brief?.testEnded();
       if (event.nesting > 0) return;
       const path = relative(".", event.file ?? ".").replaceAll("\\", "/");
       add(this.#secondsByFile, path, event.details.duration_ms / 1_000);
