@@ -193,7 +193,7 @@ export const showNodeSchema = {
 export const removeNodeSchema = {
   tags,
   summary: "Remove a node and its service instances. Requires permission to register all services.",
-  description: "Another node that still runs comes back, with what its settings declare.",
+  description: "Another node that still runs comes back, with its instances and checks.",
   params: ofNode,
   querystring: bodyOf([], { reason: text("For the history.") }),
   response: done,

@@ -16,7 +16,7 @@ async function fill(
   );
 }
 
-test("N240: a nearly full table drops the tokens that expired first", () =>
+test("N240: a nearly full table drops the tokens that expired first", (context) =>
   withNodes(1, async ([node]) => {
     const storage = node.disk.open();
     const counters = () => readCounters(storage.stateStore);
@@ -29,10 +29,15 @@ test("N240: a nearly full table drops the tokens that expired first", () =>
       record: {
         ...{ kind: "token", name: String(at).padStart(16, "0"), label: "job", roles: [] },
         ...{ hash: "0".repeat(64), isInvitation: false, createdAtMs: 1, usedAtMs: 0 },
-        expiresAtMs: at < 10 ? yesterdayMs : at < 20 ? Date.now() - 60_000 : 0,
+        expiresAtMs: at < 10 ? yesterdayMs : at < 20 ? Date.now() + 3_540_000 : 0,
       },
     }));
+    // N320: the date must have run steadily for as long as the tokens are kept.
+    const [now, date] = [performance.now.bind(performance), Date.now];
+    context.mock.method(performance, "now", () => now() + 3_600_000);
+    context.mock.method(Date, "now", () => date() + 3_600_000);
     await eventually("ten are gone", () => assert.equal(counters().auth.records, 14_991));
+    context.mock.restoreAll();
   }));
 
 test("N241: a member warns of its sessions until they expire, even if nobody writes", (context) =>

@@ -41,12 +41,18 @@ test("V25: for instances, only down nodes that have some go, and recent ones as 
     { name: "minute", state: "down", downAtMs: -60_000, instances: 9 },
     { name: "hours", state: "down", downAtMs: -8e6, instances: 9 },
   ] as RegistryNode[];
-  const evicted = (instances: number, level = 12): string =>
-    evictions({ head: { ...EMPTY_REGISTRY, instances }, nodes: () => nodes }, level, 0)
+  const evicted = (instances: number, level = 12, silenceMs = 30_000): string =>
+    evictions(
+      { head: { ...EMPTY_REGISTRY, instances }, nodes: () => nodes },
+      level,
+      0,
+      () => silenceMs,
+    )
       .map(({ node }) => node)
       .join();
   assert.deepEqual(
     [evicted(75_000), evicted(95_009), evicted(100_000), evicted(40_000, 11)],
     ["", "hours", "hours,minute", "hours"],
   );
+  assert.equal(evicted(100_000, 12, 29_000), "", "the date alone removes none");
 });

@@ -183,6 +183,8 @@ test("the instances of a silent node are hidden, come back with it, and are dele
   assert.equal(statuses(), "passing");
   world.stall(72 * 3_600_000);
   await world.pass(16_000);
+  assert.equal(again.catalog().node("a2")?.state, "down", "the date alone removes no node");
+  await world.pass(3_600_000);
   assert.deepEqual(
     again
       .catalog()
@@ -325,4 +327,38 @@ test("V13: a node without a copy refuses reads, and registers what it declares o
   assert.deepEqual(second.catalog().serviceNames(), ["two"]);
   await world.finish(second.stop(true));
   assert.equal(world.leader.catalog().node("a1"), undefined);
+});
+
+test("V30: a node that somebody else removes returns with its registrations, and one that leaves does not", async () => {
+  const { a1, a2, statuses, world } = await withAgents(2);
+  const own = world.writes(a1);
+  const disk = newCheck({ id: "disk", type: "ttl", intervalMs: 3_600_000, status: "passing" });
+  await world.finish(own.setCheck({ id: "" }, disk));
+  for (const service of ["db", "gone"])
+    await world.finish(own.register(newRegistration({ service })));
+  await world.finish(own.setMaintenance({ id: "db" }, "repairs"));
+  await world.finish(own.deregister({ id: "gone" }));
+  const held = (name: string) => [
+    world.leader
+      .catalog()
+      .node(name)
+      ?.checks.map(({ id }) => id),
+    ...Array.from(
+      world.leader.catalog().instancesOf(name),
+      (each) => `${each.id} ${each.maintenance}`,
+    ).sort(),
+  ];
+
+  world.cutOff.add("a1");
+  await world.finish(world.writes(world.leader).removeNode("a1"));
+  assert.deepEqual(held("a1"), [undefined]);
+  world.cutOff.delete("a1");
+  await world.pass(5_000);
+  assert.deepEqual(held("a1"), [["disk"], "db repairs", "web undefined"]);
+  assert.equal(statuses(), "passing,passing");
+
+  await world.finish(world.writes(a2).removeNode("a2"));
+  await world.finish(world.writes(a2).register(newRegistration({ service: "new" })));
+  await world.pass(5_000);
+  assert.deepEqual(held("a2"), [[], "new undefined"]);
 });

@@ -122,7 +122,7 @@ function registerNodeLists(routes: ConsulRoutes, { config, node }: ConsulContext
       !acl || aclAllows(acl, { resource: "node", access: "read", name });
     if (!sees()) setFiltered(reply);
     return namedMembers(config)
-      .filter(([name]) => sees(name))
+      .filter(([name, { state }]) => sees(name) && !(state === "dead" && isRemoved(config, name)))
       .filter(([, { label }]) => !isWan || label !== undefined)
       .map(([name, each]) => ({
         ...memberBody(each, name, datacenter),
@@ -140,6 +140,12 @@ function registerNodeLists(routes: ConsulRoutes, { config, node }: ConsulContext
       role === "voter" ? member.rpcAddress : [],
     ),
   );
+}
+
+/** Gossip remembers a dead node for a day, even after `force-leave` has removed it from the registry. */
+function isRemoved(config: ConsulConfig, name: string): boolean {
+  const registry = config.registry?.registry;
+  return registry?.isLoaded === true && registry.catalog().node(foldCase(name)) === undefined;
 }
 
 /** The known nodes, each with its name in the registry if it has one. */

@@ -67,7 +67,7 @@ export function registerAgentWrites(routes: ConsulRoutes, { config }: ConsulCont
       await userOf(call.request, config).require("register", "");
     await registryOf(config).reload?.();
   });
-  // A removed node leaves no record, so `prune` always holds.
+  // A removed node leaves no record, and so no row among the members: `prune` always holds.
   routes.add("PUT agent/force-leave/*", { ...OF_REGISTRY, takes: ["prune"] }, async (call) => {
     await requireAcl(call, config, { resource: "operator", access: "write" });
     await writesOf(call, config).removeNode(nameIn(call, "a node"));

@@ -1,3 +1,4 @@
+import { type Logger, silentLogger } from "@caucus/base";
 import {
   type AuthCounters,
   type AuthTable,
@@ -12,12 +13,13 @@ import {
   type StateReader,
   type TokenRecord,
 } from "@caucus/kv";
-import { hasEtcdUsers, subjectsOfRights } from "@caucus/kv/internal";
+import { deadKeptMs, hasEtcdUsers, readAuthUsage, subjectsOfRights } from "@caucus/kv/internal";
 import type { KeyValues, ReadOptions, WriteResult } from "../api/kv-service.ts";
 import type { Leases } from "../api/lease-service.ts";
 import type { MemberStore } from "../api/member/member-api.ts";
 import { memberApiOf } from "../api/member/released-service.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
+import { DateJumps } from "./date-jumps.ts";
 import { ExpiringCredentials } from "./expiring-credentials.ts";
 import { Holds } from "./holds.ts";
 import { UserMeters } from "./user-meters.ts";
@@ -27,12 +29,16 @@ const DATE_EVERY_MS = 500;
 /** How often the last use of a token is recorded. Each time costs a log entry. */
 const TOUCH_EVERY_MS = 3_600_000;
 const TOUCHED_MAX = 20_000;
+/** N320: for how long the date must have run steadily before it causes a deletion; less in a full table. */
+const STEADY_MS = { least: 30_000, most: 86_400_000 } as const;
 
 export interface AccessControlParts extends Pick<NodeContext, "clock" | "signal" | "sleep"> {
   readonly state: StateReader;
   readonly service: KeyValues & Leases;
   /** The time that the voters' clocks agree on, in ms since the epoch; 0 if they do not. */
   readonly agreedDateMs: () => number;
+  /** @internal */
+  readonly logger?: Logger;
 }
 
 /** What one node knows about rights, and what all of its `CheckedCaller`s share. */
@@ -49,6 +55,7 @@ export class AccessControl {
   /** When this node last recorded the use of each token. */
   readonly #touchedMs = new Map<string, number>();
   readonly #catchUps = new Map<number, Promise<unknown>>();
+  readonly #jumps: DateJumps;
   #counters: StateCounters | undefined;
   #askedMs = Number.NEGATIVE_INFINITY;
   #dateOffsetMs: number | undefined;
@@ -59,6 +66,7 @@ export class AccessControl {
     this.store = memberApiOf(parts.service);
     this.holds = new Holds(parts, () => this.auth.version);
     this.meters = new UserMeters(parts.clock);
+    this.#jumps = new DateJumps(parts.logger ?? silentLogger);
   }
 
   /** Call this whenever the state has changed. */
@@ -94,6 +102,19 @@ export class AccessControl {
     }
     if (this.#dateOffsetMs !== undefined) return Math.floor(nowMs + this.#dateOffsetMs);
     return Math.floor(Math.max(clock.wallMs(), this.#latest().dateMs));
+  }
+
+  /** @internal N320: the date without recent jumps ahead. Call this often, so that they are noticed. */
+  trustedDateMs(): number {
+    return this.#jumps.look(this.dateMs(), this.#parts.clock.monotonicMs()).trustedMs;
+  }
+
+  /** @internal N320: the date by which expired records may be deleted; 0 until it has run steadily for long enough. */
+  deletionDateMs(): number {
+    const { clock, state } = this.#parts;
+    const { steadyMs, trustedMs } = this.#jumps.look(this.dateMs(), clock.monotonicMs());
+    const neededMs = Math.max(STEADY_MS.least, deadKeptMs(readAuthUsage(state)));
+    return steadyMs >= Math.min(neededMs, STEADY_MS.most) ? trustedMs : 0;
   }
 
   view(): AuthView & { readonly state: StateReader } {

@@ -24,7 +24,7 @@ export async function sweepAcls(parts: AclSweeperParts): Promise<void> {
     if (!isLeader()) continue;
     try {
       const { version } = access.auth;
-      if (version !== done.version || access.dateMs() >= done.untilMs)
+      if (version !== done.version || access.deletionDateMs() >= done.untilMs)
         done = { version, untilMs: await sweep(parts) };
     } catch (thrown) {
       // A write has failed. The next round tries again.
@@ -38,7 +38,7 @@ async function sweep({ access, signal, sleep }: AclSweeperParts): Promise<number
   let untilMs = Number.POSITIVE_INFINITY;
   await access.catchUp();
   for (let after: string | undefined = "rule/"; after !== undefined && !signal.aborted; ) {
-    const { dateMs, state } = access.view();
+    const [{ state }, dateMs] = [access.view(), access.deletionDateMs()];
     const page: readonly AclRecord[] = access.list("acl", after, PAGE_RECORDS);
     const ended = page.filter((record) => {
       const endMs = record.expiresAtMs || Number.POSITIVE_INFINITY;

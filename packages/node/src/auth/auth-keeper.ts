@@ -33,8 +33,8 @@ export interface AuthKeeperParts extends Pick<NodeContext, "logger" | "rest" | "
  */
 export class AuthKeeper {
   readonly #parts: AuthKeeperParts;
-  /** There is nothing to do until the rights have another version, or this date has come. */
-  #done = { version: 0, untilMs: Number.POSITIVE_INFINITY };
+  /** There is nothing to do until the rights have another version, or a token expires or may be deleted. */
+  #done = { version: 0, expiryMs: Number.POSITIVE_INFINITY, deletionMs: Number.POSITIVE_INFINITY };
 
   constructor(parts: AuthKeeperParts) {
     this.#parts = parts;
@@ -42,11 +42,13 @@ export class AuthKeeper {
 
   /** Resolves when the node stops. */
   async run(): Promise<void> {
-    const { isLeader, rest, signal, sleep } = this.#parts;
+    const { access, isLeader, rest, signal, sleep } = this.#parts;
     while (!signal.aborted) {
       let isIdle = false;
       try {
-        isIdle = !isLeader() || (await this.#step());
+        // A follower looks at the date too, because it may lead in the midst of a jump.
+        const dateMs = access.trustedDateMs();
+        isIdle = !isLeader() || (await this.#step(dateMs));
       } catch (thrown) {
         // A write has failed. The next step tries again.
         if (!(thrown instanceof CaucusError)) throw thrown;
@@ -56,33 +58,37 @@ export class AuthKeeper {
   }
 
   /** Returns whether there is nothing to do, now or soon. */
-  async #step(): Promise<boolean> {
+  async #step(dateMs: number): Promise<boolean> {
     const { access, logger, requiresAuth } = this.#parts;
-    const { auth, dateMs, state } = access.view();
+    const { auth, state } = access.view();
     if (requiresAuth && !auth.isRequired && readStateLevel(state) >= STATE_LEVEL.rights) {
       await access.writeAsMember({ kind: "require-auth" });
       logger.info("the cluster requires authentication from now on");
     }
-    if (auth.version === this.#done.version && dateMs < this.#done.untilMs) {
-      return dateMs + SOON_MS < this.#done.untilMs;
-    }
+    const { deletionMs, expiryMs } = this.#done;
+    const isDue = dateMs >= expiryMs || (dateMs >= deletionMs && access.deletionDateMs() > 0);
+    if (auth.version === this.#done.version && !isDue) return dateMs + SOON_MS < expiryMs;
     await access.catchUp();
     const { version } = access.auth;
     const tokens = await this.#tokens();
-    await this.#releaseLapsedClaims(tokens, version);
+    await this.#releaseLapsedClaims(tokens, version, dateMs);
     const mortal = tokens.filter(({ expiresAtMs }) => expiresAtMs !== 0);
     const keptMs = Math.min(EXPIRED_KEPT_MS, deadKeptMs(readAuthUsage(access.view().state)));
-    const old = mortal.filter(({ expiresAtMs }) => expiresAtMs + keptMs <= dateMs);
+    const deletionDateMs = access.deletionDateMs();
+    const old = mortal
+      .filter(({ expiresAtMs }) => expiresAtMs + keptMs <= deletionDateMs)
+      .sort((a, b) => a.expiresAtMs - b.expiresAtMs)
+      .slice(0, PAGE_TOKENS);
     await this.#write(
-      old
-        .sort((a, b) => a.expiresAtMs - b.expiresAtMs)
-        .slice(0, PAGE_TOKENS)
-        .map(({ name }) => ({ kind: "delete-auth-record", table: "token", name })),
+      old.map(({ name }) => ({ kind: "delete-auth-record", table: "token", name })),
     );
-    const untilMs = mortal
-      .map(({ expiresAtMs }) => expiresAtMs + (expiresAtMs > dateMs ? 0 : keptMs))
-      .reduce((first, next) => Math.min(first, next), Number.POSITIVE_INFINITY);
-    this.#done = { version, untilMs };
+    if (old.length > 0) logger.info("deleted expired tokens", { count: old.length });
+    const firstAfter = (afterMs: number): number =>
+      mortal.reduce(
+        (first, { expiresAtMs }) => (expiresAtMs > afterMs ? Math.min(first, expiresAtMs) : first),
+        Number.POSITIVE_INFINITY,
+      );
+    this.#done = { version, expiryMs: firstAfter(dateMs), deletionMs: firstAfter(0) + keptMs };
     return false;
   }
 
@@ -97,14 +103,18 @@ export class AuthKeeper {
   }
 
   /** Stops if the rights change meanwhile: a token that is not in `tokens` may justify a claim. */
-  async #releaseLapsedClaims(tokens: readonly TokenRecord[], version: number): Promise<void> {
+  async #releaseLapsedClaims(
+    tokens: readonly TokenRecord[],
+    version: number,
+    dateMs: number,
+  ): Promise<void> {
     const { access } = this.#parts;
     const byLabel = new Map<string, string[]>(tokens.map(({ label }) => [label, []]));
     for (const { label, name } of tokens) byLabel.get(label)?.push(name);
     for (const find of [findLapsedClaims, findLapsedSessions]) {
       let from: Uint8Array | undefined;
       while (access.auth.version === version) {
-        const { next, releases } = find(access.view(), byLabel, from);
+        const { next, releases } = find({ ...access.view(), dateMs }, byLabel, from);
         await this.#write(releases);
         if (next === undefined) break;
         from = next;

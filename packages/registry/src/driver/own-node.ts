@@ -9,15 +9,17 @@ import {
   type RegistryCommand,
   type RegistryNode,
 } from "@caucus/kv/registry";
+import type { CatalogChange } from "../core/catalog.ts";
 import { isDeclaredCheck } from "../core/definitions.ts";
 import { withHostAsAddress } from "../core/places.ts";
 import { factsTextOf, gossips } from "../core/presence/fleet-agents.ts";
 import { FLEET_RENEW_EVERY_MS, mark, RENEW_EVERY_MS } from "../core/presence/presences.ts";
 import { type AttachedCheck, AttachedChecks } from "./attached-checks.ts";
 import type { Follower } from "./follower.ts";
+import { OwnRegistrations } from "./own-registrations.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Timers } from "./ports.ts";
-import { isRegistered, needsNewestLevel, registering, throwExplained } from "./registry-writes.ts";
+import { isLastingRefusal, isRegistered, registering, throwExplained } from "./registry-writes.ts";
 
 /** A node is cut off when it has not been level with its leader for so many renewals. */
 const CONTACT_RENEWALS = 2.5;
@@ -25,9 +27,6 @@ const CONTACT_RENEWALS = 2.5;
 const RETRY_SHARE = 0.4;
 /** A refusal lasts until somebody changes something. */
 const REFUSED_RETRY_MS = 5_000;
-const LASTING: ReadonlySet<string> = new Set([
-  ...["unauthenticated", "permission_denied", "invalid_argument", "quota_exceeded"],
-]);
 const TOO_MANY_CHECKS = "the registry can't take all the checks that this node's files name";
 
 export interface OwnNodeParts {
@@ -46,6 +45,7 @@ export interface OwnNodeParts {
 }
 
 export class OwnNode {
+  readonly registrations: OwnRegistrations;
   readonly #parts: OwnNodeParts;
   readonly #renewEveryMs: number;
   readonly #attached: AttachedChecks;
@@ -65,6 +65,7 @@ export class OwnNode {
   constructor(parts: OwnNodeParts) {
     this.#parts = parts;
     this.#attached = new AttachedChecks(parts.definition.name, parts);
+    this.registrations = new OwnRegistrations(parts.definition.name, parts);
     this.#renewEveryMs = gossips(parts.definition) ? RENEW_EVERY_MS : FLEET_RENEW_EVERY_MS;
   }
 
@@ -112,7 +113,9 @@ export class OwnNode {
   }
 
   /** Call this when the copy has changed. */
-  changed(): void {
+  changed(change: CatalogChange): void {
+    this.registrations.follow(this.record, change);
+    if (this.#hasLeft && this.record === undefined) this.registrations.forget();
     if (this.record !== undefined) this.#heldIn = this.#parts.follower.origin;
     if (this.record === undefined || this.#attached.isDue) this.#wake();
   }
@@ -169,7 +172,7 @@ export class OwnNode {
         this.#wake = resolve;
       });
       const error = await this.mend().catch(CaucusError.from);
-      const isLasting = error !== undefined && (LASTING.has(error.code) || needsNewestLevel(error));
+      const isLasting = error !== undefined && isLastingRefusal(error);
       this.#refusal = isLasting ? `the registry refuses this node: ${error.message}` : undefined;
       const { warning } = this;
       if (warning !== undefined && warning !== logged) logger.warn(warning);
@@ -179,7 +182,7 @@ export class OwnNode {
     }
   }
 
-  /** Makes the registry have this node and what its settings declare. */
+  /** Makes the registry have this node, what its settings declare, and what it lost with its record. */
   async mend(): Promise<undefined> {
     const { currentMeta, definition: first, follower } = this.#parts;
     const definition = { ...first, meta: currentMeta?.() ?? first.meta };
@@ -194,9 +197,9 @@ export class OwnNode {
       await this.#write({ kind: "claim-node", definition, ifVersion });
     }
     if (this.record === undefined) return;
-    await this.#declare(this.record).finally(() =>
-      this.#attached.mend((command) => this.#write(command)),
-    );
+    await this.#declare(this.record)
+      .finally(() => this.registrations.restore())
+      .finally(() => this.#attached.mend((command) => this.#write(command)));
   }
 
   /** Each is registered once, so that a deregistration lasts until the next start. */

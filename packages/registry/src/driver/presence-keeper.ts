@@ -2,7 +2,7 @@ import type { Logger } from "@caucus/base";
 import { STATE_LEVEL } from "@caucus/kv";
 import type { RegistryCommand } from "@caucus/kv/registry";
 import type { Catalog } from "../core/catalog.ts";
-import { evictions, RETURN_MS } from "../core/presence/evictions.ts";
+import { evictions } from "../core/presence/evictions.ts";
 import { Presences } from "../core/presence/presences.ts";
 import type { Timers, Witness } from "./ports.ts";
 
@@ -36,7 +36,6 @@ export interface PresenceKeeperParts {
 export class PresenceKeeper {
   readonly #parts: PresenceKeeperParts;
   readonly #writing = new Set<string>();
-  #evictsFromMs = 0;
   #led: { readonly term: number; readonly presences: Presences } | undefined;
 
   constructor(parts: PresenceKeeperParts) {
@@ -60,7 +59,6 @@ export class PresenceKeeper {
     const term = catalog.isLoaded ? leadership.term() : undefined;
     if (term !== this.#led?.term) {
       this.#led = term === undefined ? undefined : { term, presences: new Presences() };
-      this.#evictsFromMs = timers.nowMs() + RETURN_MS;
     }
     if (this.#led === undefined) return;
     let live: ReadonlySet<string> | undefined;
@@ -77,10 +75,11 @@ export class PresenceKeeper {
     const look = { catalog, isLost, nowMs: timers.nowMs(), dateMs: leadership.dateMs() };
     const commands = this.#led.presences.decide(look);
     if (!wasBraking && this.#led.presences.isBraking) logger.warn(BRAKE);
-    const mayEvict = look.nowMs >= this.#evictsFromMs && !this.#led.presences.isBraking;
+    const { presences } = this.#led;
     const level = leadership.stateLevel?.() ?? STATE_LEVEL.fleets;
-    // Evictions come last, so that a node that is heard again is marked up instead.
-    for (const command of commands.concat(mayEvict ? evictions(catalog, level, look.dateMs) : [])) {
+    const silenceMsOf = (node: string): number => presences.silenceMs(node, look.nowMs);
+    const evicted = presences.isBraking ? [] : evictions(catalog, level, look.dateMs, silenceMsOf);
+    for (const command of commands.concat(evicted)) {
       const { node } = command;
       if (this.#writing.has(node) || this.#writing.size >= WRITES_MAX) continue;
       this.#writing.add(node);

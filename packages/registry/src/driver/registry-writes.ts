@@ -41,6 +41,8 @@ export interface RegistryWritesParts {
   /** Why another process has the name of this node, if one has. */
   readonly rivalry?: () => string | undefined;
   readonly setLeft: (hasLeft: boolean) => void;
+  /** @internal The client has registered this instance of this node or, with an empty id, a check of the node. */
+  readonly registered?: (id: string) => void;
 }
 
 /** An instance, or its node if `id` is empty. Without `node`, that which is asked. */
@@ -87,11 +89,10 @@ export class RegistryWrites {
     else await this.#find({ node: owner, id: "" });
     await this.#refuseHiddenHolder(owner, registration.id);
     const command = (): Registering => registering(loaded(), owner, registration, keepsChecks);
-    if (isRegistered(loaded(), command())) {
-      await this.#refresh();
-      if (isRegistered(loaded(), command())) return;
-    }
-    await this.#writeChecks(command(), checksOf(registration));
+    if (isRegistered(loaded(), command())) await this.#refresh();
+    if (!isRegistered(loaded(), command()))
+      await this.#writeChecks(command(), checksOf(registration));
+    if (owner === name) this.#parts.registered?.(registration.id);
   }
 
   /** K133: one entry for all of it. Below state level 10, each part is a write of its own. */
@@ -160,6 +161,7 @@ export class RegistryWrites {
     await this.#requireChange(found);
     const command = { kind: "set-check", ...subject, checkId: check.id, check } as const;
     await this.#writeChecks(command, [[subject.id, check]]);
+    if (subject.node === this.#parts.name && subject.id === "") this.#parts.registered?.("");
   }
 
   async removeCheck(target: Target, checkId: string): Promise<void> {
@@ -198,7 +200,7 @@ export class RegistryWrites {
   }
 
   /**
-   * Removes a node with its instances. Another node that runs comes back with what its settings declare.
+   * Removes a node with its instances. Another node that runs comes back with all that it had (V30).
    * This one stays out until it restarts, or something is registered on it.
    */
   async removeNode(node: string, reason = "its node was removed"): Promise<void> {
@@ -336,6 +338,12 @@ export function throwExplained(command: RegistryCommand, thrown: unknown): never
   if (newer === undefined || error.reason === "state_level" || !isTooNew(error)) throw thrown;
   const message = `${newer.what} needs state level ${newer.level}, but a member runs a version that does not know it; see caucus cluster upgrade status`;
   throw new CaucusError("conflict", message, { ...NOT_APPLIED, reason: "state_level" });
+}
+
+/** Whether a refusal lasts until somebody changes something. */
+export function isLastingRefusal(thrown: unknown): boolean {
+  const lasting = ["unauthenticated", "permission_denied", "invalid_argument", "quota_exceeded"];
+  return lasting.includes(CaucusError.from(thrown).code) || needsNewestLevel(thrown);
 }
 
 /** Whether a write was refused for what it holds, so that it fails until the cluster is upgraded. */

@@ -81,7 +81,7 @@ export class Registry {
     this.#waiters = new Waiters(catalog, timers);
     this.#keeper = leadership && new PresenceKeeper({ ...parts, leadership, catalog });
     follower.subscribe((change) => {
-      this.#own.changed();
+      this.#own.changed(change);
       this.#checks.follow(this.#own.record !== undefined, change);
       this.#waiters.changed(change);
       this.#tell(change);
@@ -175,6 +175,7 @@ export class Registry {
       isCutOff: () => this.isCutOff,
       rivalry: () => this.#own.rivalry,
       claimed: () => this.#claimed(),
+      registered: (id: string) => this.#own.registrations.registeredBy(id, user),
       setLeft: (hasLeft: boolean) => {
         this.#own.hasLeft = hasLeft;
       },

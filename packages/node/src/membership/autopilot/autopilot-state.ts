@@ -44,6 +44,8 @@ export interface AutopilotState {
   readonly isSettled: boolean;
   /** Milliseconds since the voters last changed, as far as this member has seen. */
   readonly votersSinceMs: number;
+  /** N278: milliseconds since a member last returned from a long absence. Default: none has. */
+  readonly returnSinceMs?: number;
   readonly peers: readonly PeerState[];
   /** Learners that policy and operators allow to become voters. */
   readonly candidates: ReadonlySet<MemberKey>;

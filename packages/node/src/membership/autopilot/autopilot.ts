@@ -70,6 +70,7 @@ export class Autopilot {
       ...parts,
       history,
       self: self.key,
+      absenceMs: parts.limits.deadVoterAfterMs / 2,
       policy: () => policy.current,
       placements: () => readPlacements(state),
     });

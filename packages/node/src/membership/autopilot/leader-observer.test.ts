@@ -54,6 +54,7 @@ function openObserver(): {
     raft: { cluster: "c", status } as unknown as RaftMember,
     transport: { silentMs: () => world.awayMs },
     reachableMs: 1_000,
+    absenceMs: 150_000,
     gossip: () => world.live.map((key) => ({ key, isLive: true }) as GossipedNode),
     policy: () => ({ automatic: world.automatic, paused: world.paused }),
     neededLevel: () => 2,
@@ -147,4 +148,17 @@ test("R34: what gossip had to say while this process was paused is no silence", 
   world.nowMs += 3_600_000;
   const silences = observer.observe()?.peers.map(({ gossipSilentMs }) => gossipSilentMs);
   assert.deepEqual(silences, [1_300, 1_300, 1_300]);
+});
+
+test("N278: the return from an outage counts, and a restart does not", () => {
+  const { observer, world } = openObserver();
+  const sinceAfter = (awayMs: number) => {
+    world.awayMs = awayMs;
+    observer.observe();
+    world.awayMs = 0;
+    observer.observe();
+    world.nowMs += 1_000;
+    return observer.observe()?.returnSinceMs;
+  };
+  assert.deepEqual([sinceAfter(20_000), sinceAfter(150_000)], [Infinity, 1_000]);
 });

@@ -29,6 +29,8 @@ export interface LeaderObserverParts
   readonly transport: Pick<NodeTransport, "silentMs">;
   readonly policy: () => MembershipPolicy;
   readonly placements?: () => AutopilotState["placements"];
+  /** A member that was silent for this long has had an outage, and not just a restart. Default: never. */
+  readonly absenceMs?: number;
   readonly neededLevel: () => number;
   readonly history: Pick<JoinHistory, "recentRequests">;
 }
@@ -52,6 +54,8 @@ export class LeaderObserver {
   /** The learners that gossip has shown alive since they became learners. */
   #spares: ReadonlySet<MemberKey> = new Set();
   #demoted: ReadonlySet<MemberKey> = new Set();
+  #absent: ReadonlySet<MemberKey> = new Set();
+  #returnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: LeaderObserverParts) {
     this.#parts = parts;
@@ -82,6 +86,7 @@ export class LeaderObserver {
         status.isConfigurationCommitted &&
         !status.isTransferring,
       votersSinceMs: nowMs - this.#votersSinceMs,
+      returnSinceMs: nowMs - this.#returnedMs,
       peers: status.peers.map((peer) => ({
         key: peer.key,
         matchIndex: peer.matchIndex,
@@ -120,6 +125,7 @@ export class LeaderObserver {
     this.#watchedMs += Math.min(nowMs - this.#lookedMs, UNWATCHED_MS_MAX);
     this.#lookedMs = nowMs;
     if (configurationIndex === FIRST_INDEX) this.#votersSinceMs = Number.NEGATIVE_INFINITY;
+    this.#noteReturns(configuration, nowMs);
     if (nowMs - this.#gossipReadMs < READ_GOSSIP_EVERY_MS) return;
     this.#gossipReadMs = nowMs;
     const members = new Set(configuration.members.map(({ key }) => key));
@@ -131,6 +137,14 @@ export class LeaderObserver {
         this.#gossipSeenMs.set(key, this.#watchedMs);
     }
     this.#noteLearners(configuration);
+  }
+
+  #noteReturns({ members }: Configuration, nowMs: number): void {
+    const { absenceMs = Number.POSITIVE_INFINITY, transport } = this.#parts;
+    const keys = members.map(({ key }) => key);
+    const absent = new Set(keys.filter((key) => transport.silentMs(key) >= absenceMs));
+    if (keys.some((key) => this.#absent.has(key) && !absent.has(key))) this.#returnedMs = nowMs;
+    this.#absent = absent;
   }
 
   /**

@@ -135,6 +135,11 @@ describe("the long dead", () => {
     assertNothing(silenced(dead, FOUR, 5_000), "the spare is silent");
   });
 
+  it("N278: are not removed while members return from an outage", () => {
+    assertNothing({ ...dead, returnSinceMs: DEAD_MS - 1 }, "the voter may be next");
+    assertVoters({ ...dead, returnSinceMs: DEAD_MS }, [ONE, TWO, FOUR]);
+  });
+
   it("N33: only where membership is automatic, and never of a label that is paused", () => {
     assertNothing({ ...dead, policy: { automatic: false, paused: [] } }, "off");
     assertNothing(automatic(dead, [3]), "paused");

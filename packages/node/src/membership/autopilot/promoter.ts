@@ -135,7 +135,9 @@ export function explainLearner(
   if (state.votersSinceMs < limits.settleMs) {
     return `${name}: the voters changed less than ${limits.settleMs} ms ago`;
   }
-  const spare = "it is a spare that replaces a voter after a long silence";
+  const spare = isOutageEnding(state, limits)
+    ? `it is a spare, and replaces no voter within ${limits.deadVoterAfterMs} ms of a member's return from an outage`
+    : "it is a spare that replaces a voter after a long silence";
   if (voters >= VOTERS_MAX) {
     return `${name}: there are ${voters} voters, and more than ${VOTERS_MAX} would slow the cluster down; ${spare}`;
   }
@@ -193,10 +195,16 @@ function decideDeadVoter(
     // A removed key can never return, and the voter's zone may be all that has failed.
     const demotion = decideDemotion(state, limits, voter.key, [spare.key], reason);
     if (demotion && neededLearners(demotion.change, state).includes(voter.key)) return demotion;
+    if (isOutageEnding(state, limits)) continue;
     const swap = decideSwap(state, limits, spare, voter, reason);
     if (swap !== undefined) return swap;
   }
   return undefined;
+}
+
+/** N278: after an outage, machines start one by one, so the first must not cost the others their membership. */
+function isOutageEnding({ returnSinceMs }: AutopilotState, limits: AutopilotLimits): boolean {
+  return returnSinceMs !== undefined && returnSinceMs < limits.deadVoterAfterMs;
 }
 
 /** A voter that is restarted as a standby gives up its vote, unless it has the only one. */

@@ -3,7 +3,7 @@ import type { RemoveNode } from "@caucus/kv/registry";
 import type { Catalog } from "../catalog.ts";
 
 /** A removal loses the instances that clients registered, so a node always gets this long to speak. */
-export const RETURN_MS = 30_000;
+const RETURN_MS = 30_000;
 const REASON = "its node is down, and the registry is nearly full";
 
 /** V25: the down nodes that a nearly full registry removes early, the longest down first. */
@@ -11,6 +11,7 @@ export function evictions(
   catalog: Pick<Catalog, "head" | "nodes">,
   stateLevel: number,
   dateMs: number,
+  silenceMsOf: (node: string) => number,
 ): RemoveNode[] {
   const capacity = registryCapacity(stateLevel);
   let { instances, nodes } = catalog.head;
@@ -24,6 +25,8 @@ export function evictions(
   const commands: RemoveNode[] = [];
   for (const node of down.sort((a, b) => a.downAtMs - b.downAtMs)) {
     if (dateMs - node.downAtMs < Math.max(RETURN_MS, keptMs(node.instances > 0))) continue;
+    // The date may have jumped.
+    if (silenceMsOf(node.name) < RETURN_MS) continue;
     commands.push({
       kind: "remove-node",
       node: node.name,

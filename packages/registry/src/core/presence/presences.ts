@@ -26,6 +26,8 @@ const FLEET_MISSED_MS: number = 2 * FLEET_RENEW_EVERY_MS;
 const BRAKE_NODES_MIN = 3;
 const BRAKE_MS: number = 5 * 60_000;
 const REMOVE_AFTER_MS: number = 72 * 3_600_000;
+/** The 72 hours are told by the date, which can jump. So this much of them must pass under this leader. */
+const WITNESSED_MS_MIN = 3_600_000;
 /** If two looks are further apart, the leader itself stood still, and could hear nobody. */
 const STALL_MS = 1_000;
 
@@ -71,6 +73,11 @@ export class Presences {
     presence.heardMs = nowMs;
     presence.renewedMs = nowMs;
     presence.hasRenewed = true;
+  }
+
+  /** For how long this leader has not heard from the node, in its present state. */
+  silenceMs(name: string, nowMs: number): number {
+    return nowMs - (this.#known.get(name)?.heardMs ?? nowMs);
   }
 
   /** Call this several times a second. It repeats a command until the catalog shows its effect. */
@@ -155,7 +162,7 @@ function aboutDown(presence: Presence, look: Look): MarkNode | RemoveNode | unde
   // The date may be far ahead, as after a restore, and the node may be about to speak.
   if (silenceMs < SILENCE_MS_MAX) return undefined;
   const downForMs = look.dateMs - node.downAtMs;
-  if (downForMs >= REMOVE_AFTER_MS) {
+  if (downForMs >= REMOVE_AFTER_MS && silenceMs >= WITNESSED_MS_MIN) {
     const reason = "its node has been down for 72 hours";
     return { kind: "remove-node", node: node.name, ifVersion: node.version, reason };
   }

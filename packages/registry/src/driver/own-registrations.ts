@@ -1,0 +1,119 @@
+/**
+ * V30: what clients have registered on this node. Only the cluster stores that, but somebody may remove
+ * a node that is merely slow, and its clients would never learn that they have to register again.
+ */
+import { CaucusError, type Logger } from "@caucus/base";
+import type { Instance, RegistryCommand, RegistryNode } from "@caucus/kv/registry";
+import type { CatalogChange } from "../core/catalog.ts";
+import type { Follower } from "./follower.ts";
+import type { ClusterLink, RegistryUser } from "./ports.ts";
+import { isLastingRefusal } from "./registry-writes.ts";
+
+export interface OwnRegistrationsParts {
+  readonly follower: Follower;
+  readonly link: ClusterLink;
+  readonly logger: Logger;
+}
+
+/** An instance, or the node itself, which has checks and a maintenance too. */
+type Subject = Instance | RegistryNode;
+
+export class OwnRegistrations {
+  readonly #name: string;
+  readonly #parts: OwnRegistrationsParts;
+  /** The maps are by the id of the instance, and have the node under an empty one. */
+  readonly #held = new Map<string, Subject>();
+  readonly #lost = new Map<string, Subject>();
+  /** A secured agent's own token often may not register what its clients have. */
+  readonly #registrants = new Map<string, RegistryUser>();
+  #origin = "";
+
+  constructor(name: string, parts: OwnRegistrationsParts) {
+    this.#name = name;
+    this.#parts = parts;
+  }
+
+  registeredBy(id: string, user: RegistryUser): void {
+    if (this.#held.has(id)) this.#registrants.set(id, user);
+  }
+
+  /** Call this at each change of the copy. `record` is undefined unless this process speaks for the node. */
+  follow(record: RegistryNode | undefined, change: CatalogChange): void {
+    const { catalog, origin } = this.#parts.follower;
+    // A restored cluster is meant to be as its backup says, and a namesake has registrations of its own.
+    const isTakenOver = record === undefined && catalog.node(this.#name) !== undefined;
+    if (origin !== this.#origin || isTakenOver) this.forget();
+    this.#origin = origin;
+    if (record === undefined) {
+      for (const [id, subject] of this.#held) if (!this.#lost.has(id)) this.#lost.set(id, subject);
+      this.#held.clear();
+      return;
+    }
+    const ids =
+      change.isReload || this.#held.size === 0
+        ? [...this.#held.keys(), ...Array.from(catalog.instancesOf(this.#name), ({ id }) => id)]
+        : change.rows.flatMap((row) =>
+            row.kind === "instance" && row.node === this.#name ? row.id : [],
+          );
+    for (const id of ids) {
+      const instance = catalog.instance(this.#name, id);
+      if (instance !== undefined) this.#held.set(id, instance);
+      else if (id !== "" && this.#held.delete(id)) this.#registrants.delete(id);
+    }
+    this.#held.set("", record);
+  }
+
+  forget(): void {
+    for (const map of [this.#held, this.#lost, this.#registrants]) map.clear();
+  }
+
+  /** Call this once the node and what it declares are back. Rejects if something should be tried again. */
+  async restore(): Promise<void> {
+    const { logger } = this.#parts;
+    if (this.#lost.size === 0) return;
+    // The node comes first, so that its maintenance covers the instances from the start.
+    for (const id of [...this.#lost.keys()].sort()) {
+      await this.#restore(id).catch((thrown: unknown) => {
+        if (!isLastingRefusal(thrown)) throw thrown;
+        const { message } = CaucusError.from(thrown);
+        logger.warn(`a registration can't be restored, so its client must repeat it: ${message}`, {
+          instance: id,
+        });
+      });
+      this.#lost.delete(id);
+      if (!this.#held.has(id)) this.#registrants.delete(id);
+    }
+    logger.info("this node was removed from the registry, and has registered itself again");
+  }
+
+  async #restore(id: string): Promise<void> {
+    const lost = this.#lost.get(id);
+    if (lost === undefined) return;
+    const node = this.#name;
+    if ("id" in lost && !lost.isDeclared && !this.#held.has(id)) {
+      const command = { node, registration: lost, replaces: "", keepsChecks: false };
+      await this.#write(id, { kind: "register-instance", ...command });
+    }
+    const now = this.#held.get(id);
+    if (now === undefined) return;
+    const subject = { node, id, service: "id" in now ? now.service : "" };
+    if (lost.maintenance !== undefined && now.maintenance === undefined)
+      await this.#write(id, { kind: "set-maintenance", ...subject, reason: lost.maintenance });
+    // A client that has registered its instance again has named the checks that it wants.
+    if ("id" in now && !now.isDeclared) return;
+    for (const check of lost.checks) {
+      if (now.checks.some((each) => each.id === check.id)) continue;
+      await this.#write(id, { kind: "set-check", ...subject, checkId: check.id, check });
+    }
+  }
+
+  async #write(id: string, command: RegistryCommand): Promise<void> {
+    const { follower, link } = this.#parts;
+    const index = await link.write(command).catch((thrown: unknown) => {
+      const user = this.#registrants.get(id);
+      if (user === undefined || CaucusError.from(thrown).code !== "permission_denied") throw thrown;
+      return user.write(command);
+    });
+    if (!(await follower.reach(index))) throw new CaucusError("timeout", "the copy is behind");
+  }
+}
