@@ -1,3 +1,5 @@
+import { textCodecs } from "./text-codecs.ts";
+
 /** The bytes do not match the format. Decoders throw no other error. */
 export class DecodeError extends Error {
   override readonly name = "DecodeError";
@@ -6,7 +8,7 @@ export class DecodeError extends Error {
 /** Combines two 32-bit halves into a bigint, which is far faster than arithmetic on bigints. */
 const scratch = new DataView(new ArrayBuffer(8));
 
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+let decoder: InstanceType<typeof TextDecoder> | undefined;
 
 /**
  * Up to this length, a loop over ASCII is faster than the platform's decoder. For longer text, the
@@ -24,6 +26,7 @@ export function utf8At(bytes: Uint8Array, offset: number, length: number): strin
     if (text !== undefined) return text;
   }
   try {
+    decoder ??= new (textCodecs().TextDecoder)("utf-8", { fatal: true, ignoreBOM: true });
     return decoder.decode(bytes.subarray(offset, offset + length));
   } catch (cause) {
     throw new DecodeError("text is not UTF-8", { cause });

@@ -1,13 +1,19 @@
 import { assert } from "./assert.ts";
 import { SlabPool } from "./slab-pool.ts";
+import { textCodecs } from "./text-codecs.ts";
 
-const encoder = new TextEncoder();
+let sharedEncoder: InstanceType<typeof TextEncoder> | undefined;
 /** Splits a bigint into two 32-bit halves, which is far faster than arithmetic on bigints. */
 const scratch = new DataView(new ArrayBuffer(8));
 
 /** The UTF-8 bytes of `text`; a lone surrogate becomes U+FFFD. */
 export function encodeUtf8(text: string): Uint8Array {
-  return encoder.encode(text);
+  return encoder().encode(text);
+}
+
+function encoder(): InstanceType<typeof TextEncoder> {
+  sharedEncoder ??= new (textCodecs().TextEncoder)();
+  return sharedEncoder;
 }
 
 /** V8 keeps arrays of up to this size on its own heap, where creating them is far cheaper. */
@@ -138,7 +144,7 @@ export class ByteWriter {
     // A UTF-16 code unit needs at most three bytes.
     this.#reserve(3 * text.length);
     if (text.length > ASCII_LOOP_LENGTH_MAX || !this.#ascii(text)) {
-      this.#length += encoder.encodeInto(text, this.#buffer.subarray(start)).written;
+      this.#length += encoder().encodeInto(text, this.#buffer.subarray(start)).written;
     }
     return this.#length - start;
   }

@@ -5,6 +5,7 @@
  */
 import { CaucusError } from "./caucus-error.ts";
 import { otherThanText, SIGNATURE_BYTES } from "./file-signatures.ts";
+import { textCodecs } from "./text-codecs.ts";
 
 interface Encoding {
   readonly name: "UTF-8" | "UTF-16";
@@ -87,7 +88,7 @@ function encodingOf(head: Uint8Array): Encoding {
   const other = otherThanText(head);
   if (other !== undefined) throw refused(other);
   const decoderOf = (label: string): Encoding["decoder"] =>
-    new TextDecoder(label, { fatal: true, ignoreBOM: true });
+    new (textCodecs().TextDecoder)(label, { fatal: true, ignoreBOM: true });
   if (head[0] === 0xff && head[1] === 0xfe) {
     return { name: "UTF-16", decoder: decoderOf("utf-16le"), lineEnd: [10, 0] };
   }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ChildProcess } from "node:child_process";
+import { ChildProcess, spawn } from "node:child_process";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -173,3 +173,37 @@ async function folderOf(t: TestContext): Promise<string> {
   t.after(() => rm(folder, { recursive: true }));
   return folder;
 }
+
+test("after Ctrl+C, a node serves its application's clean-up, and ends with that application", async () => {
+  const program = `const { startNode } = await import("${new URL("../src/index.js", import.meta.url)}");
+    const node = await startNode({ storage: "memory" });
+    await node.ready();
+    process.once("SIGINT", async () => {
+      for (let count = 0; count < 20; count++) await node.client.write("state", "saved");
+      console.log("cleaned up");
+    });
+    console.log("node", node.pid);`;
+  const host = spawn(process.execPath, ["--input-type=module", "--eval", program], {
+    detached: true,
+  });
+  try {
+    let printed = "";
+    host.stdout.on("data", (text) => {
+      printed += text;
+    });
+    const pid = await eventually(
+      "the node",
+      () => Number(/node (\d+)/.exec(printed)?.[1]) || false,
+    );
+    // A terminal signals the whole process group.
+    process.kill(-(host.pid ?? assert.fail()), "SIGINT");
+    await eventually(
+      "the application exits by itself",
+      () => host.exitCode !== null && host.stdout.closed,
+    );
+    assert.deepEqual([host.exitCode, printed.includes("cleaned up")], [0, true]);
+    await gone([pid]);
+  } finally {
+    host.kill("SIGKILL");
+  }
+});

@@ -3,6 +3,7 @@
  * a guard or an expiry, or that another call would honour, is refused: its caller relies on it.
  */
 import { CaucusError } from "@caucus/base";
+import { nodeProcess } from "./platform.ts";
 
 /** `immediate` returns no promise, so it throws. The error of a `write` has an outcome. */
 type CallKind = "read" | "write" | "immediate";
@@ -107,7 +108,6 @@ const warned = new Set<string>();
 function warnOnce(message: string): void {
   if (warned.has(message) || warned.size >= WARNINGS_MAX) return;
   warned.add(message);
-  if (typeof globalThis.process?.emitWarning === "function")
-    process.emitWarning(message, "CaucusWarning");
+  if (nodeProcess !== undefined) nodeProcess.emitWarning(message, "CaucusWarning");
   else console.warn(`Caucus: ${message}`);
 }

@@ -7,6 +7,7 @@ import {
   OptionProblems,
   rangeText,
 } from "@caucus/base";
+import { nodeProcess } from "./platform.ts";
 import { nodeTransport } from "./transport/node-transport.ts";
 import type { Transport } from "./transport/transport.ts";
 import { webTransport } from "./transport/web-transport.ts";
@@ -77,7 +78,7 @@ const BROWSER_CALLS_MAX = 6;
 /** Throws CaucusError `invalid_argument`, which lists each problem and what is allowed. */
 export function resolveClientConfig(options: ClientOptions): ClientConfig {
   const problems = new OptionProblems();
-  const isNode = typeof globalThis.process?.getBuiltinModule === "function";
+  const isNode = nodeProcess !== undefined;
   const {
     endpoints = [],
     cluster,

@@ -26,6 +26,11 @@ const readsUsersFiles = (path: string): boolean =>
 
 /** The client has no Logger, and a browser no other place for a warning. */
 const WARNS_IN_BROWSERS = "packages/client/src/call-options.ts";
+/** The environment tells Node.js where `fetch` sends a token, so the guard for tokens must know it. */
+const LOOKS_FOR_PROXIES = [
+  "packages/client/src/transport/loopback.ts",
+  "packages/client/test/surroundings.test.ts",
+];
 
 const BANS: readonly Ban[] = [
   {
@@ -52,7 +57,8 @@ const BANS: readonly Ban[] = [
   {
     words: /\bprocess\.env\b/g,
     isBannedIn: (path) =>
-      !/^(packages\/(cli|cli-base|daemon|base\/testing)|tools|e2e)\//.test(path),
+      !/^(packages\/(cli|cli-base|daemon|base\/testing)|tools|e2e)\//.test(path) &&
+      !LOOKS_FOR_PROXIES.includes(path),
     reason: "only the packages of the caucus command read the environment",
   },
   {

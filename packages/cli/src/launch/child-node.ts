@@ -4,6 +4,7 @@ import { EXIT_CODES, optionName, withoutOwnVariables } from "@caucus/cli-base/in
 import { accessOptions } from "@caucus/cli-base/internal/client";
 import { type Client, createClient } from "@caucus/client";
 import type { NodeFlags } from "@caucus/daemon/internal/options";
+import { onHandledSignal } from "./interruption.ts";
 import type { Refused } from "./resolve-options.ts";
 import { type NodeExit, type SpawnedNode, spawnNode } from "./spawn-node.ts";
 import { type WaitOptions, waitFor, whyNotForwarding, whyNotReady } from "./waiting.ts";
@@ -65,12 +66,14 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
   const spawning = {
     args: argumentsOf(flags),
     environment: withoutOwnVariables(process.env),
+    isDetached: true,
     onLine: (line: string): void => onLog?.(line, id),
   };
   let current: SpawnedNode;
   const start = async (): Promise<string> => {
     for (const endSeconds = process.uptime() + IN_USE_SECONDS; ; ) {
       current = spawnNode(spawning);
+      void current.ended.then(onHandledSignal(current.unref));
       owner.spawned(current);
       const url = await current.listening;
       if (url !== undefined) return reachable(url);

@@ -1,5 +1,6 @@
 /** One process of `caucus node` that ends with its parent. The demo, `startNode` and our tests run these. */
 import { spawn } from "node:child_process";
+import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import type { Environment } from "@caucus/cli-base/internal";
@@ -34,6 +35,8 @@ export interface SpawnedNode {
   /** Undefined while it runs. */
   readonly exit: NodeExit | undefined;
   signal(signal: NodeJS.Signals): void;
+  /** @internal Until its next signal, the node no longer keeps this process from exiting. */
+  readonly unref: () => void;
 }
 
 const ERROR_LENGTH_MAX = 4_000;
@@ -45,7 +48,9 @@ export function spawnNode(options: SpawnOptions): SpawnedNode {
     detached: isDetached,
     env: environment,
     stdio: ["pipe", "pipe", "pipe", "ipc"],
+    windowsHide: true,
   });
+  const handles = [child, child.channel, ...(child.stdio.slice(0, 3) as (Socket | null)[])];
   // Nothing is written to this pipe. But without a handler, a dead child would raise an error.
   child.stdin?.on("error", () => {});
   let errors = "";
@@ -78,7 +83,12 @@ export function spawnNode(options: SpawnOptions): SpawnedNode {
     get exit(): NodeExit | undefined {
       return exit;
     },
+    unref() {
+      for (const handle of handles) handle?.unref();
+    },
     signal(signal) {
+      // Whoever ends the node waits for that.
+      if (exit === undefined) for (const handle of handles) handle?.ref();
       // On Windows, every signal ends a process at once. A node also stops in order when its input ends.
       if (signal === "SIGTERM" && process.platform === "win32") child.stdin?.end();
       else child.kill(signal);

@@ -2,10 +2,11 @@
  * The client's clocks and timers, taken when it is loaded. Its deadlines and renewals concern a real
  * cluster, so they must go on when a test fakes the global timers, and must not jump with them.
  */
-const { process: host } = globalThis as { process?: Partial<NodeJS.Process> };
+import { nodeProcess } from "../platform.ts";
+
 const { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } =
-  host?.getBuiltinModule?.("node:timers") ?? globalThis;
-const { uptime } = host ?? {};
+  nodeProcess?.getBuiltinModule("node:timers") ?? globalThis;
+const uptime = nodeProcess?.uptime;
 
 export type Timer = ReturnType<typeof globalThis.setTimeout>;
 
@@ -21,7 +22,7 @@ interface ClientClock {
 }
 
 export const clock: ClientClock = {
-  monotonicMs: host?.getBuiltinModule && uptime ? () => uptime() * 1_000 : () => performance.now(),
+  monotonicMs: uptime ? () => uptime() * 1_000 : () => performance.now(),
   wallMs: Date.now,
   after: (delayMs, run) => setTimeout(run, delayMs),
   cancel: (timer) => clearTimeout(timer),

@@ -7,6 +7,7 @@ import {
   type ServiceInstance,
   type ServiceSummary,
 } from "../answers/service-answers.ts";
+import { utf8Decoder } from "../platform.ts";
 import { clock } from "../requests/clock.ts";
 import type { RequestLoop } from "../requests/request-loop.ts";
 import { abortError, Scope } from "../requests/scope.ts";
@@ -113,7 +114,7 @@ async function* messagesOf(
     ...registryRequest("GET", "/api/registry/watch", read, { query }),
     isDownload: true,
   };
-  const decoder = new TextDecoder();
+  const decoder = utf8Decoder();
   const reader = new SentEventReader();
   try {
     const body = await loop.run(request, { signal, timeoutMs });

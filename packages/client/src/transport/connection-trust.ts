@@ -3,7 +3,7 @@
  * leads away from a member that fails. And a NAT that has dropped one connection in silence has probably
  * dropped the others too. So after either, all connections that were open by then are replaced.
  *
- * This is one record for the process, because transports share the connections of Node's global agent.
+ * This is one record for the process, because transports share their agents' connections.
  */
 import { putNewest } from "@caucus/base";
 

@@ -1,10 +1,12 @@
 /** The transport of Node.js: `node:http` or `node:https`, with Server-Sent Events for subscriptions. */
 import type { IncomingMessage, RequestOptions } from "node:http";
+import type { Socket } from "node:net";
 import { CaucusError, decodeText, HostCache, SentEventReader } from "@caucus/base";
 import { fieldOf, parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import { clock } from "../requests/clock.ts";
 import { distrust, isDistrusted, noteOpened } from "./connection-trust.ts";
+import { directAgent, isLoopback } from "./loopback.ts";
 import {
   apiUrl,
   bearerHeader,
@@ -38,7 +40,7 @@ export interface NodeTransportOptions {
   readonly readCertificate?: (() => Pick<NodeTransportOptions, "cert" | "key">) | undefined;
   /** The name that certificates of nodes must have. Default: the host of the endpoint. */
   readonly servername?: string | undefined;
-  /** An `http.Agent` or `https.Agent`. Default: the global one, which keeps connections alive. */
+  /** An `http.Agent` or `https.Agent`. Default: the global one or, for loopback, one that ignores proxies. */
   readonly agent?: object;
 }
 
@@ -208,15 +210,28 @@ function requestOf(
   };
 }
 
+/** With these errors, not even a mocked socket has passed its request on. */
+const NEVER_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)$/;
+
+/**
+ * The sockets of nock 14 and MSW 2 claim to be connecting until the request has been written to them.
+ * A socket that really connects has a handle of the system.
+ */
+function isMocked(socket: Socket): boolean {
+  return socket.connecting && !Reflect.get(socket, "_handle");
+}
+
 /** Resolves once the head of the response has come. */
 function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise<IncomingMessage> {
   const { body, headers, method, signal, url } = wanted;
   const isSecure = url.startsWith("https:");
   // Not an import, so that browsers and bundlers can load this file.
-  const { request } = process.getBuiltinModule(isSecure ? "node:https" : "node:http");
+  const module = isSecure ? "node:https" : "node:http";
+  const { request } = process.getBuiltinModule(module);
+  const agent = options.agent ?? (isLoopback(url) ? directAgent(module) : undefined);
   return new Promise((resolve, reject) => {
-    const sending = request(url, { ...(options as RequestOptions), method, headers, signal });
-    let isSent = false;
+    const sending = request(url, { ...options, agent, method, headers, signal } as RequestOptions);
+    let [isSent, isMock] = [false, false];
     sending.once("socket", (socket) => {
       if (!sending.reusedSocket) noteOpened(socket);
       else if (isDistrusted(url, socket)) return void sending.destroy();
@@ -227,7 +242,9 @@ function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise
         isSent = !socket.destroyed;
         if (isSent) sending.end(body);
       };
-      if (socket.connecting) {
+      isMock = isMocked(socket);
+      if (isMock) send();
+      else if (socket.connecting) {
         for (const step of ["lookup", "connect"]) socket.once(step, () => timer.refresh());
         socket.once(isSecure ? "secureConnect" : "connect", send);
       }
@@ -236,6 +253,8 @@ function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise
     });
     sending.on("error", () => {});
     sending.once("error", (cause: NodeJS.ErrnoException) => {
+      if (isMock && (NEVER_CONNECTED.test(cause.code ?? "") || tlsError(url, cause)))
+        isSent = false;
       if (isSent && fieldOf(signal.reason, "code") === "timeout") distrust(url, sending.socket);
       if (isSent) reject(cause);
       else if (sending.reusedSocket && !signal.aborted) resolve(begin(wanted, options));

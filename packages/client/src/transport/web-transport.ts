@@ -1,4 +1,5 @@
 import { fieldOf, parseJson } from "../answers/json.ts";
+import { refuseProxy } from "./loopback.ts";
 import type { Subscription, Transport } from "./transport.ts";
 
 /**
@@ -10,6 +11,7 @@ export function webTransport(): Transport {
   const sockets = new Map<string, SharedSocket>();
   return {
     async send({ body = null, isDownload, url, ...request }) {
+      if ("authorization" in request.headers) refuseProxy(url);
       const response = await fetch(url, { ...request, body });
       const header = (name: string): string | undefined => response.headers.get(name) ?? undefined;
       const { status } = response;
@@ -18,6 +20,7 @@ export function webTransport(): Transport {
       return { status, header, text: await response.text() };
     },
     subscribe(endpoint, subscription, signal, token) {
+      if (token !== undefined) refuseProxy(endpoint);
       const known = sockets.get(endpoint);
       const socket = known?.isUsableWith(token) ? known : new SharedSocket(endpoint, token);
       sockets.set(endpoint, socket);

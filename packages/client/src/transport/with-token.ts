@@ -2,6 +2,7 @@
 import { CaucusError } from "@caucus/base";
 import { fieldOf, parseJson } from "../answers/json.ts";
 import { Scope } from "../requests/scope.ts";
+import { isLoopback } from "./loopback.ts";
 import {
   bearerHeader,
   NotConnectedError,
@@ -44,7 +45,7 @@ export function withToken(transport: Transport, source: TokenSource): Transport 
 }
 
 function requirePrivate(url: string): void {
-  if (/^https:|^http:\/\/(localhost|127(\.\d+){3}|\[::1\])(:\d+)?(\/|$)/.test(url)) return;
+  if (url.startsWith("https:") || isLoopback(url)) return;
   const message = `a token is sent only over https or to this machine, not to ${new URL(url).origin}`;
   throw new CaucusError("invalid_argument", message);
 }

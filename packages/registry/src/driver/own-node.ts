@@ -19,7 +19,13 @@ import type { Follower } from "./follower.ts";
 import { OwnRegistrations } from "./own-registrations.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Timers } from "./ports.ts";
-import { isLastingRefusal, isRegistered, registering, throwExplained } from "./registry-writes.ts";
+import {
+  isLastingRefusal,
+  isRegistered,
+  needsNewestLevel,
+  registering,
+  throwExplained,
+} from "./registry-writes.ts";
 
 /** A node is cut off when it has not been level with its leader for so many renewals. */
 const CONTACT_RENEWALS = 2.5;
