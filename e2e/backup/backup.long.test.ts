@@ -126,14 +126,14 @@ test("N142, N143: damage, a reader that stalls, and a kill of either side fail a
     await fill(client, 0, 10_000);
     await assertDamageIsFound(await buffer(client.backup()));
     await fill(client, 10_000, 50_000, 2_000);
-    let pauseMs = 40_000;
+    let pauseMs = 68_000;
     const stalling = readBackup(client.backup(), async () => {
       await sleep(pauseMs);
       pauseMs = 0;
     });
     await assert.rejects(
       stalling,
-      /offset \d+: the node gave up, because nothing was read for 30 s/,
+      /offset \d+: the node gave up, because nothing was read for 60 s/,
     );
     for (const victim of ["command", "node"]) {
       const file = join(root, victim);

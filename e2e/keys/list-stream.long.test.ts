@@ -52,7 +52,7 @@ async function linesOf(response: IncomingMessage): Promise<readonly Record<strin
 
 describe("H43, N143", { concurrency: true }, () => {
   for (const engine of ["rocksdb", "lmdb"]) {
-    test(`${engine}: a stream outlives a compaction, but not a pause of 30 s`, () =>
+    test(`${engine}: a stream outlives a compaction, but not a pause of 60 s`, () =>
       withCluster({ size: 1, flags: ["--storage", engine] }, async (cluster) => {
         const node = cluster.node(1);
         await fill(node);
@@ -62,9 +62,9 @@ describe("H43, N143", { concurrency: true }, () => {
           (await linesOf(slow)).map(({ value }) => value),
           Array.from({ length: KEYS }, (_, place) => valueAt(place)),
         );
-        await sleep(32_000);
+        await sleep(62_000);
         const last = (await linesOf(stalled)).at(-1);
-        assert.match(JSON.stringify(last), /^{"error":.*nothing was read for 30 s/);
+        assert.match(JSON.stringify(last), /^{"error":.*nothing was read for 60 s/);
       }));
   }
 });

@@ -34,6 +34,8 @@ const PARTS = {
   // Half of it is for views: 224 for one client.
   lists: [32, 64],
   gathered: [8, 64],
+  // Only an agent uses it, in place of the parts for storage and Raft: 201 downloads for one client.
+  forwarded: [144, 512],
   anonymous: [4, 8],
   anonymousLists: [16, 16],
   // It holds what `requests` admits, so that a node's own clients wait there and are not refused here.

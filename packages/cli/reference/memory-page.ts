@@ -44,11 +44,15 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
   ],
   lists: [
     "budget for the parts of [large responses](../design/long-answers.md) that are being sent",
-    "a slow download holds 64 KiB",
+    "a slow download counts as 64 KiB, but [costs more](../design/overload.md#slow-downloads)",
   ],
   gathered: [
     "buffer for assembling large responses",
     "if the buffer is full, responses are streamed",
+  ],
+  forwarded: [
+    "an agent's budget for the large responses that it passes on",
+    "each counts as 640 KiB",
   ],
   anonymous: [
     "unauthenticated clients' budgets for request bodies and for unread responses",

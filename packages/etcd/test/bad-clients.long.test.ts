@@ -129,7 +129,8 @@ test("E7: clients that never read hold up no other", (t) =>
       );
       return socket;
     });
-    await eventually("they are cut off", async () => (await leader.report()).cut > 0);
+    // H29: each first has time to read what it has accepted.
+    await eventually("they are cut off", async () => (await leader.report()).cut > 0, 80_000);
     for (const by of TRANSPORTS) {
       const client = leader.connect(by);
       assert.equal((await must(client, "Range", under("k/"))).kvs?.length, 24);

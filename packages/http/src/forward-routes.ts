@@ -8,6 +8,7 @@ import {
   SMALL_BODY_BYTES,
 } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyRequest, onRequestHookHandler, RouteOptions } from "fastify";
+import { withMemory } from "./forwarded-memory.ts";
 
 /**
  * Why a WebSocket could not be passed on. A browser does not show its page the answer to a failed
@@ -40,20 +41,22 @@ function forwardHook(
   const route = `${method} ${url}`;
   return (request, reply, done) => {
     const forward = (relayed?: ReadRequest): void => {
-      forwarder
-        .forward({
-          raw: request.raw,
-          response: reply.raw,
-          query: request.query as ForwardedRequest["query"],
-          isRead:
-            isRepeatable ||
-            (relayed?.body ? ofRoute?.onlyReads?.(relayed.body) === true : isRead(request)),
-          isWaiting: request.context.isWaiting,
-          hasBody: relayed === undefined && hasBody(request),
-          isWebSocket: request.ws,
-          vary: reply.getHeader("vary")?.toString(),
-          relayed,
-        })
+      const forwarded: ForwardedRequest = {
+        raw: request.raw,
+        response: reply.raw,
+        query: request.query as ForwardedRequest["query"],
+        isRead:
+          isRepeatable ||
+          (relayed?.body ? ofRoute?.onlyReads?.(relayed.body) === true : isRead(request)),
+        isWaiting: request.context.isWaiting,
+        hasBody: relayed === undefined && hasBody(request),
+        isWebSocket: request.ws,
+        vary: reply.getHeader("vary")?.toString(),
+        relayed,
+      };
+      withMemory(request.context, forwarded.isRead && !forwarded.hasBody, () =>
+        forwarder.forward(forwarded),
+      )
         .then((answer) => {
           if (answer === undefined) return void reply.hijack();
           const { body, headers, status } = answer;

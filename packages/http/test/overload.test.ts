@@ -162,7 +162,7 @@ test("H29: a large answer that nobody takes lets others wait until their deadlin
     const patient = fetch(url);
     await eventually("it waits", () => room.waiting === 1);
     await eventually("the idle one is closed", () => {
-      time.nowMs += room.ended === 0 ? 2_001 : 0;
+      time.nowMs += room.ended === 0 ? 45_001 : 0;
       return room.ended > 0;
     });
     assert.equal(await (await patient).text(), text);

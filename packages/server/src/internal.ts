@@ -33,7 +33,8 @@ export {
   type Newcomer,
 } from "./limits/listener.ts";
 export type { RateLimit } from "./limits/rate-limiter.ts";
-export type { Channel } from "./memory/memory-pool.ts";
+export { FORWARDED_BYTES } from "./memory/budgets.ts";
+export { type Channel, ReadProgress } from "./memory/read-progress.ts";
 export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
 export type { Built, LongResponse, ResponsePlan } from "./responses/long-responses.ts";

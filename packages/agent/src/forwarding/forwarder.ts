@@ -171,7 +171,7 @@ export class Forwarder {
     // This error is sent only if the client has not got anything yet. Otherwise its connection is
     // cut, so that it does not mistake a part for the whole.
     finished(answer, (error) => error && body.destroy(this.#lost(request, from, error.message)));
-    answer.pipe(body);
+    answer.pipe(body).once("close", () => answer.destroy());
     if (headers["content-type"]?.startsWith("text/event-stream") === true) {
       this.#follow(body, () => {
         answer.unpipe(body);

@@ -102,14 +102,14 @@ test("N158: a view of a revision that this node does not have holds up nothing",
   assert.deepEqual([node.compact(3), node.snapshots.size], [true, 0]);
 });
 
-test("N143: a reader may take any time before a compaction, and 30 s for a page after it", async () => {
+test("N143: a reader may take any time before a compaction, and 60 s for a page after it", async () => {
   const node = new Harness();
   const view = node.viewOf(2);
   node.nowMs += 10_000_000;
   node.compact(3);
   assert.equal(node.read(view, 2), 2);
-  node.nowMs += 31_000;
+  node.nowMs += 61_000;
   await nextTurn();
-  assert.throws(() => node.read(view, 2), /revision 2 was compacted.*nothing was read for 30 s/);
+  assert.throws(() => node.read(view, 2), /revision 2 was compacted.*nothing was read for 60 s/);
   assert.equal(node.snapshots.size, 0);
 });

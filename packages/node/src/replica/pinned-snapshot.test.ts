@@ -5,8 +5,8 @@ import { testContext } from "../../test/test-context.ts";
 import { PinnedSnapshot } from "./pinned-snapshot.ts";
 
 for (const [pauseMs, closedAtMs, reason] of [
-  [31_000, 31_000, /nothing was read for 30 s/],
-  [29_000, 3_625_000, /more than an hour/],
+  [61_000, 61_000, /nothing was read for 60 s/],
+  [59_000, 3_658_000, /more than an hour/],
 ] as const) {
   test(`N143: a reader that pauses for ${pauseMs} ms loses its snapshot at ${closedAtMs} ms`, async () => {
     let nowMs = 0;

@@ -2,9 +2,10 @@ import { CaucusError } from "@caucus/base";
 import type { StateSnapshot } from "@caucus/kv";
 import type { NodeContext } from "../runtime/node-context.ts";
 
-/** How long a snapshot stays open in all, and from one read to the next, in ms. */
+/** How long a snapshot stays open in all, in ms. */
 export const PINNED_MS_MAX = 3_600_000;
-const STALL_MS_MAX = 30_000;
+/** The system takes a slow client's download in steps, which can be 45 s apart (H29). */
+const STALL_MS_MAX = 60_000;
 const LOOK_EVERY_MS = 1_000;
 
 export type PinContext = Pick<NodeContext, "clock" | "signal" | "sleep">;

@@ -13,7 +13,7 @@ import { drainOf } from "../limits/certificate-drain.ts";
 import { addressCaller, clientNetwork } from "../limits/client-network.ts";
 import type { RateLimit } from "../limits/rate-limiter.ts";
 import type { Budgets, BudgetUse } from "../memory/budgets.ts";
-import type { Channel } from "../memory/memory-pool.ts";
+import type { Channel } from "../memory/read-progress.ts";
 import { Reservation } from "../memory/reservation.ts";
 import { isAgentsOwn, type Route } from "./route.ts";
 

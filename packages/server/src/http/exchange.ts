@@ -6,7 +6,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import type { MemberCaller } from "@caucus/node/internal";
 import type { RequestContext } from "../context/request-context.ts";
-import type { Channel } from "../memory/memory-pool.ts";
+import type { Channel } from "../memory/read-progress.ts";
 
 export interface RouteRequest {
   readonly id: string;

@@ -11,6 +11,8 @@ const CLIENT_EVENT_BYTES = 32 * MIB;
 /** What one view, and one slot, count for in their budgets. */
 export const VIEW_BYTES: number = 64 * 1_024;
 export const SLOT_BYTES: number = 4 * MIB;
+/** What an agent holds in its streams and buffers for one slow download, as measured. */
+export const FORWARDED_BYTES: number = 640 * 1_024;
 /** A slow client takes megabytes at once from the system's buffers, and then nothing for a while. */
 const SPARE_IDLE_MS = 120_000;
 
@@ -32,11 +34,12 @@ export interface Budgets {
 
 /**
  * - `feeds`: the pages of the registry that agents load.
+ * - `forwarded`: the long responses that an agent passes on. It does not know their callers' rights.
  * - `views`: one for each streamed list, with the memory of its smallest page.
  * - `slots`, `lateSlots`: one for each page that is being read, in a list's first megabytes or later.
  * - `spare`: nobody waits for it, because a response can do without.
  */
-export type BudgetUse = "requests" | "answers" | "events" | "feeds" | ListUse;
+export type BudgetUse = "requests" | "answers" | "events" | "feeds" | "forwarded" | ListUse;
 type ListUse = "lists" | "views" | "slots" | "lateSlots" | "spare";
 
 export function createBudgets(requestBytesMax: number, logger: Logger): Budgets {
@@ -76,6 +79,11 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
     answers: unread("large responses that clients have not read", MEMORY.answers),
     events: unread("events that clients have not read", MEMORY.events, CLIENT_EVENT_BYTES),
     feeds: unread("pages that agents have not read", MEMORY.answers),
+    forwarded: onePool(
+      "responses that this agent passes on",
+      MEMORY.forwarded,
+      clientShareOf(MEMORY.forwarded),
+    ),
     ...ofLists("streamed lists", MEMORY.lists, clientShareOf(MEMORY.lists)),
   };
   const { anonymous, anonymousLists } = MEMORY;
@@ -84,6 +92,7 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
     answers: unread("responses to callers without a credential", anonymous),
     events: unread("events for callers without a credential", MEMORY.events, CLIENT_EVENT_BYTES),
     feeds: user.feeds,
+    forwarded: user.forwarded,
     ...ofLists("lists for callers without a credential", anonymousLists, anonymousLists / 4),
   });
   const [guest, stranger] = [withoutCredential(), withoutCredential()];

@@ -17,13 +17,13 @@ function connectionOf(remoteAddress: string): Socket {
   return Object.assign(socket, { destroy }) as unknown as Socket;
 }
 
-function harness() {
+function harness(idleMsMax = 10) {
   const time = { nowMs: 0 };
   const room = new MemoryBudget({
     of: "things",
     bytesMax: 100,
     clientBytesMax: 60,
-    idleMsMax: 10,
+    idleMsMax,
     logger: silentLogger,
     nowMs: () => time.nowMs,
   });
@@ -99,16 +99,43 @@ test("H29: clients take turns, and so do the connections of one, and nobody over
 });
 
 test("H29, F9: a connection is idle if it takes only single bytes, but not while it waits for the node", () => {
-  const { room, time } = harness();
+  const { room, time } = harness(5_000);
   const _handle = { bytesWritten: 0, writeQueueSize: 0 };
   const holder = new Reservation(room, Object.assign(connectionOf("a"), { _handle }));
   const isClosedAfter = (bytes: number) => {
     _handle.bytesWritten += bytes;
-    time.nowMs += 11;
+    time.nowMs += 5_001;
     return new Reservation(room, connectionOf("b")).tryHold(60);
   };
   holder.resize(60);
   assert.ok(!isClosedAfter(0));
   holder.send(60);
   assert.deepEqual([20_000, 20_000, 100].map(isClosedAfter), [false, false, true]);
+});
+
+test("H29: a client has time to read each step that the system accepts, but no more than 45 s", () => {
+  const { room, time } = harness(5_000);
+  const _handle = { bytesWritten: 0, writeQueueSize: 0 };
+  const socket = Object.assign(connectionOf("a"), { _handle });
+  new Reservation(room, socket).send(60);
+  time.nowMs += 5_000;
+  const keepsItsMemory = (bytes: number, seconds: number) => {
+    _handle.bytesWritten += bytes;
+    for (let second = 0; second < seconds; second++, time.nowMs += 1_000)
+      if (new Reservation(room, connectionOf("b")).tryHold(60)) return second;
+    return "throughout";
+  };
+  // These are the steps of Linux for a client that reads 33 kB a second.
+  for (let step = 0; step < 3; step++) assert.equal(keepsItsMemory(1_400_000, 42), "throughout");
+  assert.equal(keepsItsMemory(40_000_000, 100), 45);
+});
+
+test("H29: a client that stopped reading long ago makes nobody wait", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { room, time } = harness(5_000);
+  const _handle = { bytesWritten: 0, writeQueueSize: 0 };
+  new Reservation(room, Object.assign(connectionOf("a"), { _handle })).send(60);
+  _handle.bytesWritten = 4_000_000;
+  for (; time.nowMs < 51_000; time.nowMs += 500) t.mock.timers.tick(500);
+  assert.ok(new Reservation(room, connectionOf("b")).tryHold(60));
 });

@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
-import { type Channel, type MemoryBudgetOptions, MemoryPool } from "./memory-pool.ts";
+import { type MemoryBudgetOptions, MemoryPool } from "./memory-pool.ts";
+import type { Channel } from "./read-progress.ts";
 
 /**
  * H29, H31: limits the memory held for clients. A `Reservation` takes it from one of three pools, so

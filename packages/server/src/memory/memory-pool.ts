@@ -1,10 +1,9 @@
 import { ByteBudget, type Logger } from "@caucus/base";
 import { clientNetwork } from "../limits/client-network.ts";
+import { type Channel, ReadProgress } from "./read-progress.ts";
 
 /** Minimum time between two log messages, in ms. */
 const LOG_EVERY_MS = 10_000;
-/** A connection that takes less counts as idle, so that pings and single bytes don't keep its memory. */
-const PROGRESS_BYTES: number = 16 * 1_024;
 
 export interface MemoryBudgetOptions {
   /** What the memory is for, as named in messages: `large requests`. */
@@ -16,8 +15,8 @@ export interface MemoryBudgetOptions {
   readonly bytesMax: number;
   readonly clientBytesMax: number;
   /**
-   * A connection that has read nothing for this long is closed when others need the memory.
-   * Default: never.
+   * A connection that has read nothing for this long is closed when others need the memory, once it has
+   * had time to read what the system has accepted. Default: never.
    */
   readonly idleMsMax?: number;
   /** @internal Whether all sizes share one pool. */
@@ -25,16 +24,6 @@ export interface MemoryBudgetOptions {
   readonly logger: Logger;
   /** Monotonic. */
   readonly nowMs: () => number;
-}
-
-/** The way to one client: its socket, or its stream on the connection of an agent. */
-export interface Channel {
-  readonly destroyed: boolean;
-  readonly remoteAddress?: string | undefined;
-  /** How much of its output the client has taken. A socket is asked in another way. */
-  readonly flushedBytes?: number;
-  destroy(): unknown;
-  once(event: "close", listener: () => void): unknown;
 }
 
 interface Waiter {
@@ -46,8 +35,7 @@ interface Waiter {
 interface Connection {
   readonly client: string;
   bytes: number;
-  /** What the system had taken of its output when it last made progress. */
-  flushed: number;
+  readonly progress: ReadProgress;
   readonly waiters: Set<Waiter>;
 }
 
@@ -127,10 +115,11 @@ export class MemoryPool {
     const connection = this.#connectionOf(socket);
     const unread = this.#unread.bytesOf(socket);
     const hasProgressed = unreadBytes < 0 || (bytes === 0 && unreadBytes === 0);
-    if (hasProgressed || unread === 0) connection.flushed = flushedBytes(socket);
+    if (hasProgressed || unread === 0) connection.progress.look(this.#options.nowMs());
     this.#unread.set(socket, unread + unreadBytes, hasProgressed);
     this.#count(connection, bytes);
     if (bytes < 0) this.#serve();
+    else this.#lookLater();
   }
 
   /** Returns the function that withdraws the waiter. The limits on connections and calls bound their number. */
@@ -175,12 +164,17 @@ export class MemoryPool {
     this.#lookLater();
   }
 
-  /** No event says that a connection has become idle, so a timer runs while somebody needs its memory. */
+  /**
+   * No event says that a connection has become idle, so a timer runs while anything is unread. If it ran only
+   * for waiters, a client that stopped long ago would get its time to read at their expense.
+   */
   #lookLater(): void {
-    const { idleMsMax } = this.#options;
-    if (idleMsMax === undefined || this.#turns.size === 0) return;
+    const { idleMsMax, nowMs } = this.#options;
+    if (idleMsMax === undefined || (this.#turns.size === 0 && this.#unread.bytes === 0)) return;
     this.#nextLook ??= setTimeout(() => {
       this.#nextLook = undefined;
+      for (const socket of this.#unread.stalled(idleMsMax))
+        if (this.#connectionOf(socket).progress.look(nowMs())) this.add(socket, 0, 0);
       this.#serve();
     }, idleMsMax / 10).unref();
   }
@@ -205,13 +199,12 @@ export class MemoryPool {
    */
   #endIdlest({ client, text }: Limit): boolean {
     const { idleMsMax = Number.POSITIVE_INFINITY } = this.#options;
+    const nowMs = this.#options.nowMs();
     for (const socket of this.#unread.stalled(idleMsMax)) {
       const connection = this.#connectionOf(socket);
       if (client !== undefined && client !== connection.client) continue;
-      if (flushedBytes(socket) >= connection.flushed + PROGRESS_BYTES) {
-        this.add(socket, 0, 0);
-        continue;
-      }
+      if (connection.progress.look(nowMs)) this.add(socket, 0, 0);
+      if (connection.progress.mayBeReading(nowMs)) continue;
       socket.destroy();
       this.#drop(socket);
       this.ended++;
@@ -225,7 +218,8 @@ export class MemoryPool {
     const known = this.#connections.get(socket);
     if (known !== undefined) return known;
     const client = clientNetwork(socket.remoteAddress);
-    const connection = { client, bytes: 0, flushed: 0, waiters: new Set<Waiter>() };
+    const progress = new ReadProgress(socket);
+    const connection = { client, bytes: 0, progress, waiters: new Set<Waiter>() };
     this.#connections.set(socket, connection);
     return connection;
   }
@@ -262,15 +256,4 @@ export class MemoryPool {
       closed: this.ended,
     });
   }
-}
-
-/** Node has no public way to see how far a write has got, or to reach the socket below TLS. */
-interface Layered {
-  readonly _parent?: Layered | null;
-  readonly _handle?: { readonly bytesWritten: number; readonly writeQueueSize: number } | null;
-}
-
-function flushedBytes(socket: Channel): number {
-  const handle = ((socket as Layered)._parent ?? (socket as Layered))._handle;
-  return handle ? handle.bytesWritten - handle.writeQueueSize : (socket.flushedBytes ?? 0);
 }

@@ -1,6 +1,7 @@
 import { CaucusError } from "@caucus/base";
 import type { MemoryBudget } from "./memory-budget.ts";
-import type { Channel, MemoryPool } from "./memory-pool.ts";
+import type { MemoryPool } from "./memory-pool.ts";
+import type { Channel } from "./read-progress.ts";
 
 const NOT_APPLIED = { outcome: "not_applied" } as const;
 

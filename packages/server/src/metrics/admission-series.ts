@@ -15,6 +15,7 @@ export function declareAdmissionSeries(
   const ofAnswers = [
     budgets.of.user.spare,
     budgets.of.user.feeds,
+    budgets.of.user.forwarded,
     ...all.flatMap(({ answers, events, lists, views }) => [answers, events, lists, views]),
   ];
   const total = (count: "bytes" | "waiting" | "refused" | "ended", among = ofAnswers): number =>

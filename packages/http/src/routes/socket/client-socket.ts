@@ -8,7 +8,7 @@ import {
   type WatchOutlet,
   type WatchStream,
 } from "@caucus/server";
-import { isDismissal, type RouteKind } from "@caucus/server/internal";
+import { isDismissal, ReadProgress, type RouteKind } from "@caucus/server/internal";
 import { problemOfThrown, quote } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import { requireCluster } from "../../hooks/cluster-header.ts";
@@ -68,7 +68,14 @@ export class ClientSocket {
     this.#upgrade = upgrade;
     this.#outbox = new Outbox(socket);
     const heartbeat = new Heartbeat(socket);
-    const timer = setInterval(() => heartbeat.beat(), services.pingMs);
+    const progress = new ReadProgress(upgrade.raw.socket);
+    const timer = setInterval(() => {
+      // A ping waits behind all that the client has not read, which can take longer than it has to answer.
+      const nowMs = performance.now();
+      progress.look(nowMs);
+      if (progress.mayBeReading(nowMs + services.pingMs)) heartbeat.heard();
+      heartbeat.beat();
+    }, services.pingMs);
     this.#heartbeat = heartbeat;
     this.#renewals = new LeaseRenewals(upgrade.caller.leases);
     socket.on("message", (data, isBinary) => {

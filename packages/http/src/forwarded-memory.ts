@@ -1,0 +1,54 @@
+/** H84: the long responses that an agent passes on count to its memory. */
+import { Readable } from "node:stream";
+import type { MemberAnswer } from "@caucus/agent/internal";
+import { FORWARDED_BYTES, type RequestContext } from "@caucus/server/internal";
+
+/** As at a member, a response of up to this size never waits behind slow downloads. */
+const SHORT_BYTES: number = 64 * 1_024;
+
+/**
+ * Returns the answer of `forward` once there is memory for it. A read waits without its response, and is
+ * then sent again. Any other request can't be repeated, so its response counts whatever the limits say.
+ */
+export async function withMemory(
+  context: RequestContext,
+  isRepeatable: boolean,
+  forward: () => Promise<MemberAnswer | undefined>,
+): Promise<MemberAnswer | undefined> {
+  let answer = await forward();
+  if (!isDownload(answer)) return answer;
+  const reservation = context.reservation("forwarded");
+  if (isRepeatable && !reservation.tryHold(FORWARDED_BYTES)) {
+    const body = await wholeIfShort(answer.body);
+    if (body !== undefined) return { ...answer, body };
+    await reservation.hold(FORWARDED_BYTES, context.memoryWaitMs());
+    answer = await forward();
+    if (!isDownload(answer)) return answer;
+  }
+  // Only a response that waits for its client is unread. Otherwise, it waits for the member.
+  const { body } = answer;
+  const count = (): void => reservation.resize(FORWARDED_BYTES, body.isPaused());
+  body.on("pause", count).on("resume", count);
+  count();
+  return answer;
+}
+
+/** Watches are bounded by their number, and would keep their memory for good. */
+function isDownload(answer: MemberAnswer | undefined): answer is MemberAnswer & { body: Readable } {
+  return (
+    answer?.body instanceof Readable &&
+    answer.headers["content-type"]?.startsWith("text/event-stream") !== true
+  );
+}
+
+/** Destroys a body that is longer. */
+async function wholeIfShort(body: Readable): Promise<Buffer | undefined> {
+  const pieces: Buffer[] = [];
+  let bytes = 0;
+  for await (const piece of body as AsyncIterable<Buffer>) {
+    bytes += piece.length;
+    if (bytes > SHORT_BYTES) return undefined;
+    pieces.push(piece);
+  }
+  return Buffer.concat(pieces);
+}
