@@ -67,7 +67,7 @@ export async function assertUrlIsRefused(nodes: readonly Endpoint[]): Promise<vo
     // An agent may still be looking for a member after a restart.
     const answer = await eventually("the node has judged it", async () => {
       const told = await registerUrls(node);
-      return !told.startsWith("50") && told;
+      return !/^50[34]/.test(told) && told;
     });
     assert.match(String(answer), /^409 .*"http:\/\/localhost", needs state level 13/);
   }

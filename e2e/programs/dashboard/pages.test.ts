@@ -225,10 +225,17 @@ async function hidesDefaultService() {
     async () => (await client.discover("api_gateway")).length > 0,
   );
   await using ui = await open("services");
-  await ui.shows(/\d services?.*node edge/s);
+  await ui.shows(/(no|\d) service.*node edge/s);
   assert.doesNotMatch(await ui.page.locator("main").innerText(), /api_gateway|caucus-announced/);
   await ask(agent, `/update_service?service_type=api_gateway&host=${agent.apiAddress}`);
   await ui.shows(/api_gateway\s+\d passing.*api_gateway \(announced by gossip\) on edge/s);
+}
+
+async function showsAddressAsText() {
+  const address = "grpc://127.0.0.1:9000?<b>a</b>";
+  await using _ = await client.register("by-url", { address, port: 9_000 });
+  await using ui = await open("services?service=by-url");
+  await ui.shows(/grpc:\/\/127.0.0.1:9000\?<b>a<\/b>, port 9000/);
 }
 
 async function opensSwagger() {
@@ -545,6 +552,7 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
     "lists the service that nodes announce by default only once it is chosen",
     hidesDefaultService,
   );
+  it("shows an address that is a URL as it was given", showsAddressAsText);
   it("has Swagger UI beside it, whose first screen shows a route", opensSwagger);
   it("shows the busiest and the largest prefixes, whatever their names hold", showsLoad);
   it("shows keys as a tree and as text, live, and goes back", browsesKeys);

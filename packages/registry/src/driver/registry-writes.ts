@@ -332,10 +332,10 @@ function isTooNew({ message, reason }: CaucusError): boolean {
   return reason === "state_level" || message.includes("must be an encoded command of the registry");
 }
 
-/** An older member only tells an agent that it can't decode its command, so the agent adds the cause. */
+/** An older member or leader only says that it can't decode a command. Clients get the refusal of a held level. */
 export function throwExplained(command: RegistryCommand, thrown: unknown): never {
   const [error, newer] = [CaucusError.from(thrown), newerContentOf(command)];
-  if (newer === undefined || error.reason === "state_level" || !isTooNew(error)) throw thrown;
+  if (newer === undefined || error.code === "conflict" || !isTooNew(error)) throw thrown;
   const message = `${newer.what} needs state level ${newer.level}, but a member runs a version that does not know it; see caucus cluster upgrade status`;
   throw new CaucusError("conflict", message, { ...NOT_APPLIED, reason: "state_level" });
 }
