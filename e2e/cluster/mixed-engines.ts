@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import {
   clusterView,
   type NodeProcess,
@@ -8,7 +9,8 @@ import {
   type ProcessClusterOptions,
 } from "@caucus/cli/testing";
 
-const ENGINES = ["lmdb", "rocksdb", "lmdb"] as const;
+/** Where RocksDB has no build, the cluster is still worth testing, with LMDB alone. */
+const ENGINES = ["lmdb", needs("rocksdb").skip ? "lmdb" : "rocksdb", "lmdb"] as const;
 
 export const MIXED_ENGINES: ProcessClusterOptions = {
   ports: "shared",

@@ -13,6 +13,7 @@ import {
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { runtimeWarnings } from "@caucus/daemon/internal/machine";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
@@ -21,7 +22,8 @@ import { runCommand } from "../testing/run-command.ts";
 import { doctor, finds, traced } from "./doctor.ts";
 
 const secret = createSecret();
-const cluster = await ProcessCluster.start({ size: 1, secret });
+const storage = needs("rocksdb").skip ? "lmdb" : "rocksdb";
+const cluster = await ProcessCluster.start({ size: 1, secret, flags: ["--storage", storage] });
 after(() => cluster.stop());
 const file = (name: string): string => join(dirname(cluster.secretFile), name);
 cpSync(cluster.secretFile, file("own-secret"));
@@ -92,52 +94,57 @@ test("doctor finds a secret file with which a node would not start again", async
   writeFileSync(cluster.secretFile, secret.reveal());
 });
 
-test("doctor finds what is wrong with a data directory, and leaves a good one as it is", async () => {
-  await first.kill();
-  const copy = file("copy");
-  const within = (name: string): string => join(copy, name);
-  const withSuffix = (suffix: string): string[] =>
-    readdirSync(within("db"))
-      .filter((name) => name.endsWith(suffix))
-      .map((name) => within(`db/${name}`));
-  const faults: readonly (readonly [() => unknown, RegExp])[] = [
-    [() => truncateSync(within("identity"), 50), /problem identity: .*checksum is wrong/],
-    [() => rmSync(within("identity")), /problem restart: the identity file .* is missing/],
-    [() => rmSync(within("fence")), /problem restart: the fence file .* is missing/],
+test(
+  "doctor finds what is wrong with a data directory, and leaves a good one as it is",
+  needs("rocksdb"),
+  async () => {
+    await first.kill();
+    const copy = file("copy");
+    const within = (name: string): string => join(copy, name);
+    const withSuffix = (suffix: string): string[] =>
+      readdirSync(within("db"))
+        .filter((name) => name.endsWith(suffix))
+        .map((name) => within(`db/${name}`));
+    const faults: readonly (readonly [() => unknown, RegExp])[] = [
+      [() => truncateSync(within("identity"), 50), /problem identity: .*checksum is wrong/],
+      [() => rmSync(within("identity")), /problem restart: the identity file .* is missing/],
+      [() => rmSync(within("fence")), /problem restart: the fence file .* is missing/],
 
-    [
-      () => rmSync(within("db"), { recursive: true }),
-      /problem restart: the database .* is missing/,
-    ],
-    [
-      () => withSuffix(".log").map((path) => truncateSync(path, 100)),
-      /problem restart: .*behind its fence/,
-    ],
-    [() => chmodSync(copy, 0o777), /warning file-system: .*every user/],
-  ];
-  for (const [prepare, finding] of faults) {
-    rmSync(copy, { recursive: true, force: true });
-    cpSync(first.dataDirectory, copy, {
-      recursive: true,
-      filter: (path) => !path.includes("reserve"),
-    });
-    prepare();
-    assert.match(await doctor(["--data-dir", copy]), finding);
-  }
-  const contents = () => [
-    readdirSync(copy),
-    readFileSync(within("identity")),
-    readFileSync(within("fence")),
-  ];
-  const before = contents();
-  assert.match(
-    await doctor(["--data-dir", copy]),
-    /ok identity: node 1 .*\nok versions.*\nok restart/,
-  );
-  assert.deepEqual(contents(), before);
-  for (const path of withSuffix(".sst")) writeFileSync(path, readFileSync(path).fill(0xff, 20, 24));
-  assert.match(await doctor(["--data-dir", copy]), /problem restart: .*is damaged/);
-});
+      [
+        () => rmSync(within("db"), { recursive: true }),
+        /problem restart: the database .* is missing/,
+      ],
+      [
+        () => withSuffix(".log").map((path) => truncateSync(path, 100)),
+        /problem restart: .*behind its fence/,
+      ],
+      [() => chmodSync(copy, 0o777), /warning file-system: .*every user/],
+    ];
+    for (const [prepare, finding] of faults) {
+      rmSync(copy, { recursive: true, force: true });
+      cpSync(first.dataDirectory, copy, {
+        recursive: true,
+        filter: (path) => !path.includes("reserve"),
+      });
+      prepare();
+      assert.match(await doctor(["--data-dir", copy]), finding);
+    }
+    const contents = () => [
+      readdirSync(copy),
+      readFileSync(within("identity")),
+      readFileSync(within("fence")),
+    ];
+    const before = contents();
+    assert.match(
+      await doctor(["--data-dir", copy]),
+      /ok identity: node 1 .*\nok versions.*\nok restart/,
+    );
+    assert.deepEqual(contents(), before);
+    for (const path of withSuffix(".sst"))
+      writeFileSync(path, readFileSync(path).fill(0xff, 20, 24));
+    assert.match(await doctor(["--data-dir", copy]), /problem restart: .*is damaged/);
+  },
+);
 
 test("doctor refuses bad input, and creates nothing", async () => {
   const codeOf = async (...flags: string[]): Promise<number> =>

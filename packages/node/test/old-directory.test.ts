@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { needs } from "@caucus/base/testing/internal";
 import { openStorage } from "@caucus/storage";
 import { startNode } from "../src/assembly/start-node.ts";
 import { get, isReady, put, type TestNode, until, withNodes } from "./test-cluster.ts";
@@ -29,29 +30,33 @@ async function startOn(node: TestNode, directory: string, stateLevel: number): P
   await isReady(node);
 }
 
-test("N57: a data directory of Caucus 0.1.0 opens and goes on, and its state level rises", async () => {
-  const directory = await unpackOldDirectory();
-  try {
-    await withNodes(1, async ([node]) => {
-      await startOn(node, directory, 1);
-      const { cluster, history, revision, stateLevel } = node.service.status();
-      assert.deepEqual([cluster, revision], ["1dfd53dae6250296081a26613ba93a63", 4]);
-      assert.equal(stateLevel, 1);
-      assert.equal(history.oldestRevision, 4, "there is no history yet");
-      assert.deepEqual([await get(node, "a"), await get(node, "c")], ["two", "one"]);
-      await put(node, "b", "new");
-      await node.stop();
-      await startOn(node, directory, 2);
-      await until(
-        () => node.service.status().stateLevel === 2,
-        () => "the state level rises",
-      );
-      assert.deepEqual([await get(node, "a"), await get(node, "b")], ["two", "new"]);
-    });
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
-});
+test(
+  "N57: a data directory of Caucus 0.1.0 opens and goes on, and its state level rises",
+  needs("rocksdb"),
+  async () => {
+    const directory = await unpackOldDirectory();
+    try {
+      await withNodes(1, async ([node]) => {
+        await startOn(node, directory, 1);
+        const { cluster, history, revision, stateLevel } = node.service.status();
+        assert.deepEqual([cluster, revision], ["1dfd53dae6250296081a26613ba93a63", 4]);
+        assert.equal(stateLevel, 1);
+        assert.equal(history.oldestRevision, 4, "there is no history yet");
+        assert.deepEqual([await get(node, "a"), await get(node, "c")], ["two", "one"]);
+        await put(node, "b", "new");
+        await node.stop();
+        await startOn(node, directory, 2);
+        await until(
+          () => node.service.status().stateLevel === 2,
+          () => "the state level rises",
+        );
+        assert.deepEqual([await get(node, "a"), await get(node, "b")], ["two", "new"]);
+      });
+    } finally {
+      await rm(directory, { recursive: true, force: true });
+    }
+  },
+);
 
 test("a node that can't read its data directory lets go of it", async () => {
   const directory = await mkdtemp(join(tmpdir(), "caucus-newer-"));
