@@ -41,6 +41,20 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - run: bash .ci/run ${{ matrix.stage }}
 
+  # This job has not run. tools/test/mac.long.test.ts runs the same command under an imitation of a Mac.
+  macos:
+    if: github.event_name != 'schedule'
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm test
+
   # The archive freezes its libraries, so its users get a fix only with a new release.
   advisories:
     if: github.event_name == 'schedule'
