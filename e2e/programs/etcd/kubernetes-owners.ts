@@ -155,8 +155,8 @@ class Namespaces {
       const count = (pattern: RegExp) => lines.filter((line) => pattern.test(line)).length;
       const owned = /^PersistentVolumeClaim .* [\w-]{36} [\w-]{36} <none> Bound/;
       assert.deepEqual(
-        [/^Pod /, owned, /^PersistentVolume .*Bound/, /^ConfigMap /].map(count),
-        [9, 9, 10, 3],
+        [/^Pod /, owned, /^PersistentVolume .*Bound/, /^ConfigMap /, /Claim .*Pending/].map(count),
+        [9, 9, 10, 3, 0],
       );
     });
     return this.lines();

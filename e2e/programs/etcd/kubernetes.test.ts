@@ -39,6 +39,8 @@ test(
 
 const MAPS = "/api/v1/namespaces/default/configmaps";
 const PREFIX = "/registry/configmaps/default/map-";
+/** The API server deletes the objects of one request in turn, and gives up after a minute. */
+const DELETIONS = 10;
 
 /**
  * The API server ends a watch that falls behind, and client-go then resumes after the last revision that it
@@ -87,7 +89,8 @@ async function undoesMistakes(
     );
   using informer = await startInformer(ask);
   for (let first = 0; first < 1_020; first += 20) {
-    const labels = { fate: first < 1_000 ? "deleted" : "overwritten", state: "good" };
+    const fate = first < 1_000 ? `deleted-${(first / 20) % DELETIONS}` : "overwritten";
+    const labels = { fate, state: "good" };
     const create = async (n: number) =>
       text(await ask(MAPS, { metadata: { name: `map-${n}`, labels }, data: { n: `${n}` } }));
     await Promise.all(Array.from({ length: 20 }, (_, n) => create(first + n)));
@@ -123,7 +126,9 @@ async function undoesMistakes(
   };
   const spoil = async () => {
     await overwrite();
-    await kubectl(`kubectl delete --raw "${MAPS}?labelSelector=fate=deleted" >/dev/null`);
+    const remove = (_: unknown, n: number) =>
+      kubectl(`kubectl delete --raw "${MAPS}?labelSelector=fate=deleted-${n}" >/dev/null`);
+    await Promise.all(Array.from({ length: DELETIONS }, remove));
   };
   await spoil();
   await revert("");
