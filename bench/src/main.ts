@@ -27,6 +27,7 @@ import { benchFleet } from "./registry/fleet-bench.ts";
 import { benchRegistry } from "./registry/registry-bench.ts";
 import { benchRegistryScale } from "./registry/scale-bench.ts";
 import { recordResults } from "./results/record-results.ts";
+import { benchRoundTrips } from "./round-trips/round-trips-bench.ts";
 import { benchSlow } from "./slow/slow-bench.ts";
 import { benchFootprint } from "./small-cluster/footprint-bench.ts";
 import { benchRest } from "./small-cluster/rest-bench.ts";
@@ -53,6 +54,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   registry: benchRegistry,
   "registry-scale": benchRegistryScale,
   rest: benchRest,
+  "round-trips": benchRoundTrips,
   slow: benchSlow,
 };
 

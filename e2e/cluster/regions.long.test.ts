@@ -1,12 +1,11 @@
 /** Members in regions that are 300 ms apart each way, set up as docs/reference/hosting.md says. */
 import assert from "node:assert/strict";
-import { createSocket } from "node:dgram";
-import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { eventually, freePorts, type SlowLink, startSlowLink } from "@caucus/base/testing";
+import { startSlowGossip } from "@caucus/base/testing/internal";
 import { ask, clusterView, metric, NodeProcess, readConsistent, write } from "@caucus/cli/testing";
 import { createClient, nodeTransport } from "@caucus/client";
 import { createSecret, rootCredentials } from "@caucus/security";
@@ -45,8 +44,9 @@ async function regionsOf(t: TestContext, isSecured: boolean): Promise<Region[]> 
     });
     regions.push({ node, link });
   }
-  await delayGossip(t, own, open);
+  const gossip = await startSlowGossip(own, open, DELAY_MS);
   t.after(async () => {
+    gossip.close();
     for (const { link, node } of regions) {
       if (node.isRunning) await node.kill();
       link.close();
@@ -54,20 +54,6 @@ async function regionsOf(t: TestContext, isSecured: boolean): Promise<Region[]> 
     await rm(directory, { recursive: true, force: true });
   });
   return regions;
-}
-
-/** A datagram for a public port arrives late at the node, and comes from the sender's public port. */
-async function delayGossip(t: TestContext, own: number[], open: number[]): Promise<void> {
-  const sockets = open.map((port) => createSocket("udp4").bind(port, HOST));
-  await Promise.all(sockets.map((socket) => once(socket, "listening")));
-  for (const [at, socket] of sockets.entries()) {
-    socket.on("message", (bytes, { port }) => {
-      setTimeout(() => sockets[own.indexOf(port)]?.send(bytes, own[at], HOST), DELAY_MS);
-    });
-  }
-  t.after(() => {
-    for (const socket of sockets.splice(0)) socket.close();
-  });
 }
 
 /** Resolves with the leader, once all are ready and know it. */

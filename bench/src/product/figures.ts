@@ -12,6 +12,17 @@ export function pairedRatios({ systems: [first, ...others] }: CaseResult): reado
   );
 }
 
+/** The same for the processor time of an operation, as text. Here, less is better. */
+export function processorRatios({ systems: [first, ...others] }: CaseResult): readonly string[] {
+  return others.map(({ rounds }) => {
+    const paired = rounds.map(
+      ({ processorMicros }, round) =>
+        (first?.rounds[round]?.processorMicros ?? 0) / processorMicros,
+    );
+    return `× ${medianText(paired, 2)}`;
+  });
+}
+
 /** Their medians. With enough rounds, the 95 % confidence interval follows: `× 0.97 (0.94 to 1.01)`. */
 export function ratios(result: CaseResult): readonly string[] {
   return pairedRatios(result).map((paired) => `× ${medianText(paired, 2)}`);

@@ -103,14 +103,14 @@ async function compareSystems(
 }
 
 /** The conditions that the results depend on. */
-function surroundings({ durationMs, rounds }: RoundsOptions): Map<string, string> {
+function surroundings({ durationMs, isTogether, rounds }: RoundsOptions): Map<string, string> {
   return new Map([
     ["nodes", "3 processes on this machine, every confirmed write synced to disk (fsync)"],
     ["machine", `${availableParallelism()} cores, ${cpus()[0]?.model ?? "unknown"}`],
     ["Node.js", process.versions.node],
     [
       "rounds",
-      `${rounds} of ${durationMs / 1_000} s each, the systems in turn, after a warm-up; medians`,
+      `${rounds} of ${durationMs / 1_000} s each, the systems ${isTogether ? "at the same time" : "in turn"}, after a warm-up; medians`,
     ],
   ]);
 }

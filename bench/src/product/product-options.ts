@@ -22,6 +22,7 @@ export function readProductOptions(args: readonly string[]): ProductOptions {
     allowPositionals: true,
     options: {
       full: { type: "boolean" },
+      together: { type: "boolean" },
       build: { type: "string", multiple: true },
       rows: { type: "string" },
       rounds: { type: "string" },
@@ -41,6 +42,7 @@ export function readProductOptions(args: readonly string[]): ProductOptions {
       rounds: readCount("--rounds", values.rounds ?? rounds, 1_000),
       durationMs: readCount("--round-ms", values["round-ms"] ?? durationMs, 600_000),
       warmUpRequests: readCount("--warm-up", values["warm-up"] ?? WARM_UP_REQUESTS, 10_000_000),
+      isTogether: values.together === true,
     },
     json: values.json,
     html: values.html,

@@ -1,6 +1,7 @@
 /**
  * Measures systems side by side: each round runs all of them in turn, so a busy moment affects all.
- * The order is reversed in every other round, so that going first is no advantage.
+ * The order is reversed in every other round, so that going first is no advantage. Systems that run
+ * together share every such moment, but also the cores, so only their ratios mean something.
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -26,6 +27,8 @@ export interface RoundsOptions {
   readonly rounds: number;
   readonly durationMs: number;
   readonly warmUpRequests: number;
+  /** Whether all systems get their load at the same moment. */
+  readonly isTogether?: boolean;
 }
 
 export interface Measurement extends LoadResult {
@@ -48,15 +51,18 @@ export interface CaseResult {
 export async function measureCase(
   systems: readonly System[],
   measured: BenchCase,
-  { durationMs, rounds }: RoundsOptions,
+  { durationMs, isTogether, rounds }: RoundsOptions,
 ): Promise<CaseResult> {
   const results = systems.map(({ name }) => ({ name, rounds: [] as Measurement[] }));
   for (let round = 0; round < rounds; round++) {
     const turns = [...systems.entries()];
-    for (const [place, system] of round % 2 === 0 ? turns : turns.reverse()) {
+    if (round % 2 === 1) turns.reverse();
+    const take = async ([place, system]: [number, System]): Promise<void> => {
       results[place]?.rounds.push(await measure(system, measured, durationMs));
       await quiet(system);
-    }
+    };
+    if (isTogether === true) await Promise.all(turns.map(take));
+    else for (const turn of turns) await take(turn);
   }
   return { measured, systems: results };
 }

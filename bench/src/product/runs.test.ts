@@ -19,7 +19,7 @@ function run(own: readonly number[], other: readonly number[]): CaseResult {
 test("several runs give the median of their medians, and of their paired ratios", () => {
   const runs = [run([10, 20, 90], [10, 40, 30]), run([30], [10]), run([80], [40])];
   assert.deepEqual(linesOfMedians(runs).split("\n"), [
-    "| write | 1 | leader | 100 B | a | 30 (20 to 80) |  | 2.0 | 3.0 | 4.0 | 5 | 6 | 7 |",
-    "| write | 1 | leader | 100 B | b | 30 (10 to 40) | × 2.00 (1.00, 3.00, 2.00) | 2.0 | 3.0 | 4.0 | 5 | 6 | 7 |",
+    "| write | 1 | leader | 100 B | a | 30 (20 to 80) |  | 2.0 | 3.0 | 4.0 | 5 | 6 | 7 |  |",
+    "| write | 1 | leader | 100 B | b | 30 (10 to 40) | × 2.00 (1.00, 3.00, 2.00) | 2.0 | 3.0 | 4.0 | 5 | 6 | 7 | × 1.00 |",
   ]);
 });

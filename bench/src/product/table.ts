@@ -1,11 +1,11 @@
-import { median, ratios } from "./figures.ts";
+import { median, processorRatios, ratios } from "./figures.ts";
 import type { CaseResult } from "./rounds.ts";
 
 export function tableHead(unit: "round" | "run" = "round"): string {
   const columns = [
     ...["operation", "connections", "at", "value", "system"],
     ...[`per second (lowest to highest ${unit})`, "ratio", "p50 ms", "p99 ms", "p99.9 ms"],
-    ...["CPU µs", "generator µs", "MB"],
+    ...["CPU µs", "generator µs", "MB", "CPU ratio"],
   ];
   return `| ${columns.join(" | ")} |\n|${"---|".repeat(columns.length)}`;
 }
@@ -32,6 +32,7 @@ export function tableLines(
         ...(["processorMicros", "generatorMicros", "megabytes"] as const).map((field) =>
           median(rounds, field).toFixed(0),
         ),
+        processorRatios(result)[place - 1] ?? "",
       ];
     })
     .map((cells) => `| ${cells.join(" | ")} |`)

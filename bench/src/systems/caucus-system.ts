@@ -12,8 +12,11 @@ import {
 } from "@caucus/cli/testing";
 import { targetOf } from "../load/http-load.ts";
 import { batchWrite } from "../load/write-keys.ts";
+import { startDistance } from "./distance.ts";
 import type { Requests, System } from "./system.ts";
 import { commandMs } from "./timed-command.ts";
+
+const PROGRAM = "packages/cli/bin/caucus.js";
 
 const CAUCUS_REQUESTS: Requests = {
   write: (key, value) => ({
@@ -43,7 +46,7 @@ export async function startCaucus(
   const build =
     checkout === undefined
       ? { nodeOptions, size, flags }
-      : { nodeOptions, size, flags, program: join(checkout, "packages/cli/bin/caucus.js") };
+      : { nodeOptions, size, flags, program: join(checkout, PROGRAM) };
   const hasEtcd = checkout === undefined || existsSync(join(checkout, "packages/etcd"));
   if (!hasEtcd) return startCaucusWith(name, build);
   const ports = await freePorts(size);
@@ -52,6 +55,35 @@ export async function startCaucus(
     ...["--etcd-addr", `127.0.0.1:${ports[place]}`],
   ];
   return startCaucusWith(name, { ...build, formedBy }, ports);
+}
+
+/** Three members that are `roundTripMs` apart. */
+export async function startDistantCaucus(
+  name: string,
+  checkout: string | undefined,
+  roundTripMs: number,
+): Promise<System> {
+  const ports = await freePorts(6);
+  const [etcdPorts, publicPorts] = [ports.slice(0, 3), ports.slice(3)];
+  const listed = publicPorts.map((port) => `127.0.0.1:${port}`);
+  let distance: Promise<() => void> | undefined;
+  const formedBy = (addresses: readonly string[], place: number): string[] => {
+    const ownPorts = addresses.map((address) => Number(address.split(":")[1]));
+    distance ??= startDistance(ownPorts, publicPorts, roundTripMs);
+    return [
+      ...["--public-addr", `${listed[place]}`, "--join", listed.join()],
+      ...["--etcd-addr", `127.0.0.1:${etcdPorts[place]}`],
+    ];
+  };
+  const endDistance = async (): Promise<void> => (await distance)?.();
+  const build = checkout === undefined ? {} : { program: join(checkout, PROGRAM) };
+  try {
+    const system = await startCaucusWith(name, { ...build, formedBy }, etcdPorts);
+    return { ...system, stop: () => system.stop().finally(endDistance) };
+  } catch (error) {
+    await endDistance();
+    throw error;
+  }
 }
 
 async function startCaucusWith(

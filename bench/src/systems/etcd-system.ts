@@ -10,6 +10,7 @@ import {
   launchEtcd,
 } from "@caucus/base/testing/internal";
 import { KEYS_PER_REQUEST } from "../load/write-keys.ts";
+import { startDistance } from "./distance.ts";
 import type { Requests, System } from "./system.ts";
 import { commandMs } from "./timed-command.ts";
 
@@ -38,7 +39,8 @@ export function post(path: string, body: object): ReturnType<Requests["write"]> 
   return { method: "POST", path, body: JSON.stringify(body) };
 }
 
-export async function startEtcdSystem(name: string, size = 3): Promise<System> {
+/** With `roundTripMs`, the first members are that far apart. */
+export async function startEtcdSystem(name: string, size = 3, roundTripMs = 0): Promise<System> {
   const beganMs = performance.now();
   const directory = await mkdtemp(join(tmpdir(), "caucus-bench-"));
   const ports = await freePorts(2 * size);
@@ -49,10 +51,18 @@ export async function startEtcdSystem(name: string, size = 3): Promise<System> {
     peerUrl: `http://${HOST}:${peerPort}`,
   });
   const members = ports.slice(0, size).map((port, at) => memberOf(at, port, ports[size + at]));
+  const ownPorts = roundTripMs > 0 ? await freePorts(size) : [];
+  const endDistance = await startDistance(
+    ownPorts,
+    ports.slice(size, size + ownPorts.length),
+    roundTripMs,
+  );
+  const listening = (place: number): string[] =>
+    place in ownPorts ? ["--listen-peer-urls", `http://${HOST}:${ownPorts[place]}`] : [];
   const first = members[0] as EtcdMember;
   const launch = (member: EtcdMember, place: number): EtcdProcess =>
     // The log of etcd is long and contains nothing that belongs in the results.
-    launchEtcd(member, members, flagsOf(place < size), "ignore");
+    launchEtcd(member, members, [...flagsOf(place < size), ...listening(place)], "ignore");
   let running = members.map(launch);
   const end = (signal: NodeJS.Signals): Promise<unknown> =>
     Promise.all(running.map((each) => each.stop(signal)));
@@ -85,6 +95,7 @@ export async function startEtcdSystem(name: string, size = 3): Promise<System> {
   };
   const stop = async (): Promise<void> => {
     await end("SIGKILL");
+    endDistance();
     await rm(directory, { recursive: true, force: true });
   };
   try {

@@ -9,6 +9,7 @@ export {
 } from "./etcd-process.ts";
 export { installed, needs } from "./programs.ts";
 export { SCALE, scaled } from "./scale.ts";
+export { startSlowGossip } from "./slow-gossip.ts";
 export { SteadyClock } from "./steady-clock.ts";
 export { steadyTime } from "./steady-time.ts";
 export { TcpBalancer } from "./tcp-balancer.ts";
