@@ -1,5 +1,6 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
+export { newerContentOf } from "@caucus/kv";
 export type { AclRights } from "@caucus/kv/internal";
 export { checksProblem, INTERVAL_MS_MIN, nodeChecksMax, TIME_MS_MAX } from "@caucus/kv/internal";
 export { nodeProblem } from "@caucus/kv/registry";

@@ -3,13 +3,18 @@ import { CaucusError } from "@caucus/base";
 import { isObject } from "@caucus/cli-base/internal";
 import { entryIn, NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "@caucus/consul/internal";
 import { clipOutput, type RegistryCommand } from "@caucus/registry";
-import { nodeProblem } from "@caucus/registry/internal";
+import { newerContentOf, nodeProblem } from "@caucus/registry/internal";
 import type { Notes } from "../formats/imported-keys.ts";
 import type { ConsulReader, Fields } from "./consul-reader.ts";
 
 const ANY_DATACENTER = { checkDatacenter(): void {} };
 
-export async function readCatalog(reader: ConsulReader, notes: Notes): Promise<RegistryCommand[]> {
+/** `level` is the state level that the new cluster holds, if any. */
+export async function readCatalog(
+  reader: ConsulReader,
+  notes: Notes,
+  level: number = Number.POSITIVE_INFINITY,
+): Promise<RegistryCommand[]> {
   const checksOf = new Map<unknown, Fields[]>();
   for await (const check of reader.objects("health/state/any?consistent")) {
     const { CheckID: id, Definition: definition, Node: node, Type: type } = check;
@@ -45,7 +50,7 @@ export async function readCatalog(reader: ConsulReader, notes: Notes): Promise<R
         );
     } else if (names.has(name.toLowerCase()))
       notes.add("nodes whose names differ only in case", name);
-    else commands.push(...commandsOf(node, services, checks, notes));
+    else commands.push(...withinLevel(commandsOf(node, services, checks, notes), level, notes));
     names.add(name.toLowerCase());
   }
   return commands;
@@ -121,6 +126,33 @@ function commandsOf(
       ...maintenanceOf(registration.id, registration.service),
     ]),
   ];
+}
+
+/** Of the commands for one node, leaves out each instance that needs a later level, or all if the node does. */
+function withinLevel(
+  commands: readonly RegistryCommand[],
+  level: number,
+  notes: Notes,
+): RegistryCommand[] {
+  const idOf = (command: RegistryCommand): string =>
+    command.kind === "register-instance"
+      ? command.registration.id
+      : "id" in command
+        ? command.id
+        : "";
+  const leftOut = new Set<string>();
+  for (const command of commands) {
+    const newer = newerContentOf(command);
+    if (newer === undefined || newer.level <= level) continue;
+    const [id, node] = [idOf(command), "node" in command ? command.node : command.definition.name];
+    leftOut.add(id);
+    const what = id === "" ? "a node with its services" : "what does not fit";
+    notes.add(
+      `${what}, because ${newer.what} needs state level ${newer.level}`,
+      id === "" ? node : `${node}/${id}`,
+    );
+  }
+  return leftOut.has("") ? [] : commands.filter((command) => !leftOut.has(idOf(command)));
 }
 
 function isMaintenance({ CheckID: id }: Fields): boolean {

@@ -69,7 +69,7 @@ export async function importFromConsul(
       const acls = (of: Notes): Promise<AclRecords> =>
         hasAcls ? readAcls(reader, datacenter, of) : Promise.resolve([]);
       const records = await acls(notes);
-      const registrations = await readCatalog(reader, notes);
+      const registrations = await readCatalog(reader, notes, flags.holdStateLevel);
       const keys = consulKeySource(reader, notes);
       let isSame = true;
       let looks = 0;
@@ -77,8 +77,8 @@ export async function importFromConsul(
       const head: typeof keys.head = async () => {
         if (++looks > 1)
           isSame =
-            textOf(await readCatalog(reader, new Notes())) === textOf(registrations) &&
-            isDeepStrictEqual(await acls(new Notes()), records);
+            textOf(await readCatalog(reader, new Notes(), flags.holdStateLevel)) ===
+              textOf(registrations) && isDeepStrictEqual(await acls(new Notes()), records);
         return keys.head();
       };
       const { leases: _, ...imported } = await importStore(

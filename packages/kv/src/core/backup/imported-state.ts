@@ -18,6 +18,7 @@ import { LEASE_KEYS_MAX, RANGE_KEY_BYTES_MAX } from "../keys/reach.ts";
 import { LEASES_MAX } from "../leases/execute-leases.ts";
 import { readLease, writeLease } from "../leases/lease-records.ts";
 import { claimedLock, enqueue } from "../locks/lock-queue.ts";
+import { newerContentOf } from "../newer-content.ts";
 import type { PendingState } from "../pending-state.ts";
 
 type ImportedLease = Omit<GrantLease, "kind">;
@@ -134,6 +135,10 @@ export class ImportedState {
 export function importCommand(state: PendingState, command: Command): string | undefined {
   const problem = validateCommand(command, state.counters.level);
   if (problem !== undefined) return problem;
+  // In a running cluster, the format of a command keeps such content out of an older state.
+  const newer = newerContentOf(command);
+  if (newer !== undefined && newer.level > state.counters.level)
+    return `${newer.what} needs state level ${newer.level}`;
   const { counters, result } = execute(state, state.counters, command);
   state.counters = counters;
   return result.kind === "refused" ? result.message : undefined;
