@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { compareTexts } from "@caucus/base";
 import type { Check } from "@caucus/kv/registry";
 import { newCheck, newRegistration, type Registry } from "../src/index.ts";
 import { SmallWorld } from "../testing/small-world.ts";
@@ -346,7 +347,7 @@ test("V30: a node that somebody else removes returns with its registrations, and
     ...Array.from(
       world.leader.catalog().instancesOf(name),
       (each) => `${each.id} ${each.maintenance}`,
-    ).sort(),
+    ).sort(compareTexts),
   ];
 
   world.cutOff.add("a1");
@@ -361,4 +362,31 @@ test("V30: a node that somebody else removes returns with its registrations, and
   await world.finish(world.writes(a2).register(newRegistration({ service: "new" })));
   await world.pass(5_000);
   assert.deepEqual(held("a2"), [[], "new undefined"]);
+});
+
+test("V30: what a client removes before its node has learned of its own removal stays removed", async () => {
+  const { a1, world } = await withAgents(1);
+  const own = world.writes(a1);
+  await world.finish(own.register(newRegistration({ service: "db" })));
+  world.cutOff.add("a1");
+  await world.finish(world.writes(world.leader).removeNode("a1"));
+  world.cutOff.delete("a1");
+  const changes = Promise.all([own.deregister({ id: "db" }), own.removeCheck({ id: "web" }, "c")]);
+  await Promise.all([changes, world.pass(10_000)]);
+  const held = Array.from(world.leader.catalog().instancesOf("a1"), ({ checks, id }) => [
+    id,
+    checks,
+  ]);
+  assert.deepEqual(held, [["web", []]]);
+});
+
+test("V30: a check from the settings returns with its last result, and not with its first", async () => {
+  const world = new SmallWorld();
+  const agent = world.start("a1", [{ ...web(), isDeclared: true }]);
+  await world.pass(100);
+  await world.finish(world.writes(agent).heartbeat("web", "c", FAIL));
+  await world.finish(world.writes(world.leader).removeNode("a1"));
+  await world.pass(10_000);
+  const [check] = world.leader.catalog().instance("a1", "web")?.checks ?? [];
+  assert.deepEqual([check?.status, check?.output], [FAIL.status, FAIL.output]);
 });

@@ -179,7 +179,9 @@ export class OwnNode {
       });
       const error = await this.mend().catch(CaucusError.from);
       const isLasting = error !== undefined && isLastingRefusal(error);
-      this.#refusal = isLasting ? `the registry refuses this node: ${error.message}` : undefined;
+      this.#refusal = isLasting
+        ? `the registry refuses this node, or one of its services: ${error.message}`
+        : undefined;
       const { warning } = this;
       if (warning !== undefined && warning !== logged) logger.warn(warning);
       logged = warning;
@@ -233,7 +235,8 @@ export class OwnNode {
     this.#tidied = undefined;
     // One that is refused must not keep out the others.
     const outcomes = await Promise.allSettled(
-      commands.map(async ([command, registration]) => {
+      commands.map(async ([declaring, registration]) => {
+        const command = this.registrations.withLastResults(declaring);
         await this.#write(command).catch((thrown) => this.#writeOlderForm(command, thrown));
         if (registration !== undefined) registrations.add(registration);
       }),

@@ -3,7 +3,7 @@
  * a node that is merely slow, and its clients would never learn that they have to register again.
  */
 import { CaucusError, type Logger } from "@caucus/base";
-import type { Instance, RegistryCommand, RegistryNode } from "@caucus/kv/registry";
+import type { Check, Instance, RegistryCommand, RegistryNode } from "@caucus/kv/registry";
 import type { CatalogChange } from "../core/catalog.ts";
 import type { Follower } from "./follower.ts";
 import type { ClusterLink, RegistryUser } from "./ports.ts";
@@ -27,10 +27,22 @@ export class OwnRegistrations {
   /** A secured agent's own token often may not register what its clients have. */
   readonly #registrants = new Map<string, RegistryUser>();
   #origin = "";
+  #losses = 0;
+  #restoration: { readonly done: Promise<void>; end(): void } | undefined;
 
   constructor(name: string, parts: OwnRegistrationsParts) {
     this.#name = name;
     this.#parts = parts;
+  }
+
+  /** How often the node has lost what it held. */
+  get losses(): number {
+    return this.#losses;
+  }
+
+  /** Resolves once all that was lost is back or given up. Undefined if nothing is lost. */
+  get restoration(): Promise<void> | undefined {
+    return this.#restoration?.done;
   }
 
   registeredBy(id: string, user: RegistryUser): void {
@@ -45,6 +57,7 @@ export class OwnRegistrations {
     if (origin !== this.#origin || isTakenOver) this.forget();
     this.#origin = origin;
     if (record === undefined) {
+      if (this.#held.size > 0) this.#beginRestoration();
       for (const [id, subject] of this.#held) if (!this.#lost.has(id)) this.#lost.set(id, subject);
       this.#held.clear();
       return;
@@ -63,8 +76,41 @@ export class OwnRegistrations {
     this.#held.set("", record);
   }
 
+  /** What the settings declare returns with its last results, so that a failed instance does not pass meanwhile. */
+  withLastResults(command: RegistryCommand): RegistryCommand {
+    const resumed = (id: string, check: Check): Check => {
+      const last = this.#lost.get(id)?.checks.find((each) => each.id === check.id);
+      return last?.type === check.type
+        ? { ...check, status: last.status, output: last.output }
+        : check;
+    };
+    if (command.kind === "set-check" && command.check !== undefined)
+      return { ...command, check: resumed(command.id, command.check) };
+    if (command.kind !== "register-instance") return command;
+    const { registration } = command;
+    const checks = registration.checks.map((check) => resumed(registration.id, check));
+    return { ...command, registration: { ...registration, checks } };
+  }
+
   forget(): void {
     for (const map of [this.#held, this.#lost, this.#registrants]) map.clear();
+    this.#endRestoration();
+  }
+
+  #beginRestoration(): void {
+    this.#losses++;
+    if (this.#restoration !== undefined) return;
+    let end = (): void => {};
+    const done = new Promise<void>((resolve) => {
+      end = resolve;
+    });
+    this.#restoration = { done, end };
+  }
+
+  #endRestoration(): void {
+    if (this.#lost.size > 0) return;
+    this.#restoration?.end();
+    this.#restoration = undefined;
   }
 
   /** Call this once the node and what it declares are back. Rejects if something should be tried again. */
@@ -83,6 +129,7 @@ export class OwnRegistrations {
       this.#lost.delete(id);
       if (!this.#held.has(id)) this.#registrants.delete(id);
     }
+    this.#endRestoration();
     logger.info("this node was removed from the registry, and has registered itself again");
   }
 

@@ -27,6 +27,7 @@ type Registering = Extract<RegistryCommand, { readonly kind: "register-instance"
 
 /** A heartbeat counts on this node at once, so its client waits no longer for the record of it. */
 const HEARTBEAT_WAIT_MS = 1_000;
+const RESTORATION_WAIT_MS = 5_000;
 
 export interface RegistryWritesParts {
   readonly name: string;
@@ -43,6 +44,11 @@ export interface RegistryWritesParts {
   readonly setLeft: (hasLeft: boolean) => void;
   /** @internal The client has registered this instance of this node or, with an empty id, a check of the node. */
   readonly registered?: (id: string) => void;
+  /** @internal */
+  readonly registrations?: {
+    readonly losses: number;
+    readonly restoration: Promise<void> | undefined;
+  };
 }
 
 /** An instance, or its node if `id` is empty. Without `node`, that which is asked. */
@@ -139,10 +145,9 @@ export class RegistryWrites {
 
   /** Rejects with `not_found` if there is no such instance, like the other calls with a target. */
   async deregister(target: Target, reason = "it was deregistered"): Promise<void> {
-    await this.#write({
-      kind: "deregister-instance",
-      ...subjectOf(await this.#find(target, true)),
-      reason,
+    await this.#lasting(target, async () => {
+      const subject = subjectOf(await this.#find(target, true));
+      await this.#write({ kind: "deregister-instance", ...subject, reason });
     });
   }
 
@@ -152,7 +157,13 @@ export class RegistryWrites {
     // Before the node is looked up, so that the answer does not tell whether it exists.
     if (target.id === "")
       await this.#requireChange(this.#parts.loaded().node(node) ?? { name: node, gossipName: "" });
-    await this.#write({ kind: "set-maintenance", ...subjectOf(await this.#find(target)), reason });
+    await this.#lasting(target, async () => {
+      await this.#write({
+        kind: "set-maintenance",
+        ...subjectOf(await this.#find(target)),
+        reason,
+      });
+    });
   }
 
   async setCheck(target: Target, check: Check): Promise<void> {
@@ -165,8 +176,10 @@ export class RegistryWrites {
   }
 
   async removeCheck(target: Target, checkId: string): Promise<void> {
-    const subject = subjectOf(await this.#find(target, true));
-    await this.#write({ kind: "set-check", ...subject, checkId, check: undefined });
+    await this.#lasting(target, async () => {
+      const subject = subjectOf(await this.#find(target, true));
+      await this.#write({ kind: "set-check", ...subject, checkId, check: undefined });
+    });
   }
 
   /** Renews a TTL check of this node. It needs no quorum. */
@@ -216,6 +229,31 @@ export class RegistryWrites {
         throw thrown;
       },
     );
+  }
+
+  /** V30: a change that finds this node removed would be undone when the node returns, so it is made after that. */
+  async #lasting({ node }: Target, change: () => Promise<void>): Promise<void> {
+    const { name, pauses, registrations } = this.#parts;
+    if (registrations === undefined || foldCase(node ?? name) !== name) return await change();
+    for (let hasWritten = false; ; ) {
+      if (registrations.restoration)
+        await pauses.wait(RESTORATION_WAIT_MS, registrations.restoration);
+      if (registrations.restoration) {
+        const message = "this node was removed from the registry, and has not returned yet";
+        const outcome = hasWritten ? "unknown" : "not_applied";
+        throw new CaucusError("unavailable", message, { outcome, retryAfterSeconds: 1 });
+      }
+      const { losses } = registrations;
+      try {
+        await change();
+        hasWritten = true;
+      } catch (thrown) {
+        // A write that came before the removal leaves nothing to find.
+        const isGone = hasWritten && CaucusError.from(thrown).code === "not_found";
+        if (losses === registrations.losses && !isGone) throw thrown;
+      }
+      if (losses === registrations.losses) return;
+    }
   }
 
   async #requireChange(of: Instance | Pick<RegistryNode, "gossipName" | "name">): Promise<void> {

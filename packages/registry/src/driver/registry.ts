@@ -176,6 +176,7 @@ export class Registry {
       rivalry: () => this.#own.rivalry,
       claimed: () => this.#claimed(),
       registered: (id: string) => this.#own.registrations.registeredBy(id, user),
+      registrations: this.#own.registrations,
       setLeft: (hasLeft: boolean) => {
         this.#own.hasLeft = hasLeft;
       },
