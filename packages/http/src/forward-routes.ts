@@ -8,7 +8,7 @@ import {
   SMALL_BODY_BYTES,
 } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyRequest, onRequestHookHandler, RouteOptions } from "fastify";
-import { withMemory } from "./forwarded-memory.ts";
+import { forwardWithinBudget } from "./forwarded-memory.ts";
 
 /**
  * Why a WebSocket could not be passed on. A browser does not show its page the answer to a failed
@@ -54,9 +54,7 @@ function forwardHook(
         vary: reply.getHeader("vary")?.toString(),
         relayed,
       };
-      withMemory(request.context, forwarded.isRead && !forwarded.hasBody, () =>
-        forwarder.forward(forwarded),
-      )
+      forwardWithinBudget(request.context, forwarder, forwarded)
         .then((answer) => {
           if (answer === undefined) return void reply.hijack();
           const { body, headers, status } = answer;

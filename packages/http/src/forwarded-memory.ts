@@ -1,28 +1,28 @@
 /** H84: the long responses that an agent passes on count to its memory. */
 import { Readable } from "node:stream";
-import type { MemberAnswer } from "@caucus/agent/internal";
+import type { ForwardedRequest, Forwarder, MemberAnswer } from "@caucus/agent/internal";
 import { FORWARDED_BYTES, type RequestContext } from "@caucus/server/internal";
 
 /** As at a member, a response of up to this size never waits behind slow downloads. */
 const SHORT_BYTES: number = 64 * 1_024;
 
 /**
- * Returns the answer of `forward` once there is memory for it. A read waits without its response, and is
+ * Forwards a request, and returns its answer once there is memory for it. A read waits without its response, and is
  * then sent again. Any other request can't be repeated, so its response counts whatever the limits say.
  */
-export async function withMemory(
+export async function forwardWithinBudget(
   context: RequestContext,
-  isRepeatable: boolean,
-  forward: () => Promise<MemberAnswer | undefined>,
+  forwarder: Forwarder,
+  request: ForwardedRequest,
 ): Promise<MemberAnswer | undefined> {
-  let answer = await forward();
+  let answer = await forwarder.forward(request);
   if (!isDownload(answer)) return answer;
   const reservation = context.reservation("forwarded");
-  if (isRepeatable && !reservation.tryHold(FORWARDED_BYTES)) {
+  if (request.isRead && !request.hasBody && !reservation.tryHold(FORWARDED_BYTES)) {
     const body = await wholeIfShort(answer.body);
     if (body !== undefined) return { ...answer, body };
     await reservation.hold(FORWARDED_BYTES, context.memoryWaitMs());
-    answer = await forward();
+    answer = await forwarder.repeat(request);
     if (!isDownload(answer)) return answer;
   }
   // Only a response that waits for its client is unread. Otherwise, it waits for the member.

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { get } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
+import { RELAY_PATH } from "@caucus/agent/internal";
 import { memorySizes, setMemory } from "@caucus/base/internal";
 import { eventually } from "@caucus/base/testing";
 import { FORWARDED_BYTES } from "@caucus/server/internal";
@@ -13,11 +14,14 @@ test("H84: an agent passes on as many downloads as its memory allows, and furthe
   setMemory({ ...memorySizes(), forwarded: 3 * FORWARDED_BYTES });
   t.after(() => setMemory(memorySizes()));
   const long = Buffer.alloc(16_000_000);
+  let lastUrl: string | undefined;
   const counts = { asked: 0, open: 0 };
   const port = await startPretender(t, (request, response) => {
     response.setHeader("content-type", "application/x-ndjson");
     if (request.url?.includes("short"))
       return void response.write("a", () => setImmediate(() => response.end("b")));
+    if (request.url === RELAY_PATH) return void response.writeHead(404).end();
+    lastUrl = request.url;
     counts.asked++;
     counts.open++;
     response.once("close", () => counts.open--).write(long);
@@ -25,9 +29,9 @@ test("H84: an agent passes on as many downloads as its memory allows, and furthe
   });
   const ends: (() => void)[] = [];
   const { url } = await agentBefore(t, [port]);
-  const download = async () => (await once(get(`${url}/api/kv`), "response"))[0];
+  const download = async (path = "/api/kv") => (await once(get(url + path), "response"))[0];
   const [first, second] = [await download(), await download()];
-  const third = download();
+  const third = download("/v1/kv/?recurse&index=7&wait=5m");
   await eventually("the third is dropped", () => counts.asked === 3 && counts.open === 2);
   assert.equal(await (await fetch(`${url}/api/kv?prefix=short`)).text(), "ab");
   const impatient = await fetch(`${url}/api/kv?timeout_ms=50`);
@@ -38,4 +42,5 @@ test("H84: an agent passes on as many downloads as its memory allows, and furthe
   const bodies = [second, await third].map(async (response) => (await buffer(response)).length);
   for (const end of ends) end();
   assert.deepEqual([await Promise.all(bodies), counts.asked], [[long.length, long.length], 5]);
+  assert.equal(lastUrl, "/v1/kv/?recurse&index=7&wait=1ms", "its wait was over");
 });

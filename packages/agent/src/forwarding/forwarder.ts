@@ -75,6 +75,12 @@ export class Forwarder {
     }
   }
 
+  /** For a read whose answer was dropped. If it was a wait, that is over. */
+  repeat(request: ForwardedRequest): Promise<MemberAnswer | undefined> {
+    if (isWait(request)) dropWait(request);
+    return this.forward(request);
+  }
+
   /** Ends all watches and WebSockets, because the server stops. Their clients then go elsewhere. */
   endStreams(): void {
     this.#isStopping = true;
@@ -132,13 +138,11 @@ export class Forwarder {
   }
 
   #send(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
-    const isWait = request.isWaiting && request.raw.method === "GET" && !request.hasBody;
-    return isWait ? this.#sendWait(member, request) : send(member, request);
+    return isWait(request) ? this.#sendWait(member, request) : send(member, request);
   }
 
   /** When the agent stops, a wait is asked again without waiting, so that its client gets an answer. */
   async #sendWait(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
-    const { query, raw } = request;
     if (!this.#isStopping) {
       let abandon = (): void => {};
       const end = (): void => abandon();
@@ -150,10 +154,7 @@ export class Forwarder {
       this.#streams.delete(end);
       if (!this.#isStopping || sent.kind === "answered") return sent;
     }
-    const [path, search] = (raw.url ?? "").split(/\?(.*)/s);
-    const others = search?.split("&").filter((pair) => !new URLSearchParams(pair).has("wait"));
-    raw.url = `${path}?${[...(others ?? []), "wait=1ms"].join("&")}`;
-    Object.assign(query, { wait: "1ms" });
+    dropWait(request);
     return await send(member, request);
   }
 
@@ -192,6 +193,17 @@ export class Forwarder {
     const message = `the member that was to answer this request is gone (${this.#pool.shown(`${name}: ${why}`)})`;
     return new CaucusError("unavailable", message, { outcome: isRead ? undefined : "unknown" });
   }
+}
+
+function isWait({ hasBody, isWaiting, raw }: ForwardedRequest): boolean {
+  return isWaiting && raw.method === "GET" && !hasBody;
+}
+
+function dropWait({ query, raw }: ForwardedRequest): void {
+  const [path, search] = (raw.url ?? "").split(/\?(.*)/s);
+  const others = search?.split("&").filter((pair) => !new URLSearchParams(pair).has("wait"));
+  raw.url = `${path}?${[...(others ?? []), "wait=1ms"].join("&")}`;
+  Object.assign(query, { wait: "1ms" });
 }
 
 /** Takes the relay if the request and the member allow that, and otherwise HTTP. */
