@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import http from "node:http";
+import https from "node:https";
 import { connect } from "node:net";
 import { Duplex } from "node:stream";
 import { test } from "node:test";
@@ -39,6 +40,13 @@ test("a request for loopback avoids the global agent, which may lead to a proxy"
     .get("k")
     .catch(() => {});
   assert.deepEqual([node.seen.length > 0, proxied.mock.callCount()], [true, 0]);
+});
+
+test("TLS on loopback keeps the global agent, in which a program may have put its certificates", async (t) => {
+  const used = t.mock.method(https.globalAgent, "createConnection");
+  const endpoint = (await deadEndpoint()).replace("http:", "https:");
+  await assert.rejects(createClient({ endpoints: [endpoint], timeoutMs: 200 }).get("k"));
+  assert.ok(used.mock.callCount() > 0);
 });
 
 test("the web transport sends no token for loopback to a proxy", async () => {

@@ -11,7 +11,7 @@ export function webTransport(): Transport {
   const sockets = new Map<string, SharedSocket>();
   return {
     async send({ body = null, isDownload, url, ...request }) {
-      if ("authorization" in request.headers) refuseProxy(url);
+      if ("authorization" in request.headers || url.includes("/api/auth/")) refuseProxy(url);
       const response = await fetch(url, { ...request, body });
       const header = (name: string): string | undefined => response.headers.get(name) ?? undefined;
       const { status } = response;
