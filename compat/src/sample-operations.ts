@@ -19,7 +19,7 @@ export function formedInZone(): readonly string[] {
 export function caucus(cluster: ProcessCluster, ...args: readonly string[]): Promise<string> {
   const { apiAddress, program } = cluster.node(1);
   const access = ["--endpoint", apiAddress, "--secret-file", cluster.secretFile];
-  return run(process.execPath, [program, ...args, ...access]);
+  return run(process.execPath, [program, ...args, ...access, "--timeout-ms=60000"]);
 }
 
 /** Writes `plans/` and `standby/` into `folder`. */

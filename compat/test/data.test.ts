@@ -39,9 +39,11 @@ for (const { version } of RELEASES) {
         const { folder, sample } = await unpack(t, archive);
         await withSample(sample, join(folder, "data"), async (cluster) => {
           const node = cluster.node(1);
-          await eventually("the state level has risen", async () => {
+          const hasRisen = async () =>
             assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
-          });
+          // The level waits for every member, and the sample's standby starts last.
+          if (sample.operations === undefined)
+            await eventually("the state level has risen", hasRisen);
           await assertAnswers(node, sample, Object.keys(sample.answers));
           assert.equal(
             await caucus(cluster, "export"),
@@ -53,6 +55,7 @@ for (const { version } of RELEASES) {
           await assertSessionAndPasswordHold(node, sample);
           await assertAclsAndImportHold(node, sample);
           await assertOperationsGoOn(cluster, sample, folder);
+          await eventually("the state level has risen", hasRisen);
         });
       },
     );

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { compareTexts } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
 import type { Example } from "../example.ts";
@@ -253,7 +254,8 @@ export async function undoesDeletionsOfOwners(
     "the volumes are bound again",
     (lines) => !/Released|Lost/.test(`${lines}`),
   );
-  assert.deepEqual((await namespaces.lines()).sort(), [...good, ...newer].sort());
+  const expected = [...good, ...newer].sort(compareTexts);
+  assert.deepEqual((await namespaces.lines()).sort(compareTexts), expected);
   await kubectl("kubectl get secret later -n app-dev");
   assert.ok(existsSync(disk.path));
 

@@ -94,7 +94,7 @@ describe("an agent behind a load balancer", { timeout: 120_000 }, () => {
       ["reset", second],
     ] as const) {
       await eventually("the request waits", () => member.waits.length === 1);
-      if (how === "reset") balancer.targets = [second.port];
+      balancer.targets = [second.port];
       balancer.lose(how);
     }
     await eventually("it waits again", () => second.waits.length === 2);

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { get, ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { after, before, type TestContext, test } from "node:test";
+import { steadyTime } from "@caucus/base/testing/internal";
 import { TimeSlices } from "@caucus/node";
 import { type RegistryNode, startRegistryNode } from "./registry-node.ts";
 
@@ -53,6 +54,7 @@ function slowDown(t: TestContext, stepMs = 0): void {
 }
 
 test("N66: 1,000 lists that wait for seconds are all answered, and no put is charged with their wait", async (t) => {
+  steadyTime(t);
   slowDown(t, 4);
   let isListing = true;
   const lists = askAtOnce(1_000, "/api/kv?prefix=small/&timeout_ms=60000").finally(() => {
