@@ -173,6 +173,7 @@ test("V21: what Consul takes and has a safe reading is no mistake", () => {
     [{ port: 1, Port: 1 }, { port: 1 }],
     [{ address: "0.0.0.0" }, {}],
     [{ address: "[::]" }, {}],
+    [{ address: "[::]:81" }, { port: 81 }],
     [{ check: { ...probe, header: [], timeout: "-1s", status: "Passing" } }, { check: probe }],
     [
       {

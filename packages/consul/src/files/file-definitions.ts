@@ -1,6 +1,6 @@
 /** Reads one service or check of a file: first into the form that the HTTP API takes, then like a request. */
 import { isDeepStrictEqual } from "node:util";
-import { parseIp } from "@caucus/base";
+import { parseAddress, parseIp } from "@caucus/base";
 import { type Check, newCheck, type Registration, registrationProblem } from "@caucus/registry";
 import { checksProblem, TIME_MS_MAX } from "@caucus/registry/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
@@ -174,9 +174,11 @@ function checkObjectOf(block: HclBlock, report: FileReport): object {
 /** Consul takes the address of all interfaces in a file, though not in a request. */
 function withReachableAddress(service: Registration, { warn }: FileReport): Registration {
   const { address } = service;
-  if (!parseIp(address.replace(/^\[(.*)\]$/, "$1"))?.every((octet) => octet === 0)) return service;
+  const { host = address, port = 0 } =
+    parseAddress(address) ?? parseAddress(`${address}:0`, 0) ?? {};
+  if (!parseIp(host)?.every((octet) => octet === 0)) return service;
   warn(`the address ${quote(address)} is replaced by that of the node`);
-  return { ...service, address: "" };
+  return { ...service, address: "", port: service.port || port };
 }
 
 /** More would need state level 13, and a file must work at any level. */

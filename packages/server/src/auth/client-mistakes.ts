@@ -29,6 +29,7 @@ export class ClientMistakes {
   readonly #each: TokenBuckets;
   readonly #all: TokenBucket;
 
+  /** @internal */
   constructor(
     refusals: Pick<AccessRefusals, "clients">,
     logger: Logger,
@@ -44,9 +45,11 @@ export class ClientMistakes {
     const { listed = "all", of } = mistake;
     const address = clientAddress(socket.remoteAddress) ?? "";
     // A quoted URL may have a password or a token.
-    const reason = withoutSecrets(mistake.why)
-      .replace(QUOTED, (text) => (/[@?]/.test(text) ? '"…"' : text))
-      .slice(0, TEXT_LENGTH_MAX);
+    const whole = withoutSecrets(mistake.why).replace(QUOTED, (text) =>
+      /[@?]/.test(text) ? '"…"' : text,
+    );
+    const reason =
+      whole.length > TEXT_LENGTH_MAX ? `${whole.slice(0, TEXT_LENGTH_MAX - 1)}…` : whole;
     const why = listed === "all" ? reason : reason.replace(QUOTED, '"…"');
     if (listed !== "nothing")
       this.#refusals.clients.note({ address, user: undefined, why }, ACTIONS[of]);

@@ -13,8 +13,6 @@ import type { RouteContext } from "../../route-context.ts";
 import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
-const NO_AGE_LIMIT = { revisionsMax: undefined, ageMaxMs: 0, bytesMax: undefined };
-
 export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): void {
   app.get("/api/kv/retention", plain("credential", retentionSchema), async ({ caller, context }) =>
     historyBody(await caller.keyValues.history(context.options)),
@@ -30,7 +28,10 @@ export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): 
     const options = writeOptions(request, config);
     if (needsBaseline(await keyValues.history(request.context.options), limits.ageMaxMs)) {
       const unnumbered = { ...options, session: undefined };
-      await keyValues.write({ kind: "set-retention", ...NO_AGE_LIMIT }, unnumbered);
+      // It differs from the default, but does no harm if the next write fails.
+      const ageMaxMs = limits.ageMaxMs === undefined ? 0 : limits.ageMaxMs + 1;
+      const baseline = { revisionsMax: undefined, ageMaxMs, bytesMax: undefined };
+      await keyValues.write({ kind: "set-retention", ...baseline }, unnumbered);
     }
     await keyValues.write({ kind: "set-retention", ...limits }, options);
     // Whoever applied the write, this node has applied it too.
