@@ -24,7 +24,7 @@ test("N260 N261: an imported cluster is held, and the last backup before the ris
   const snapshot = join(REPOSITORY, "e2e/etcd/fixtures/3.6.6-bumped.db.gz");
   assert.match(
     await printed("import", snapshot, "--data-dir", data, HOLD),
-    /^0 .*history is kept for 60 minutes.*caucus node .* --hold-state-level 11/s,
+    /^0 .*history is kept up to 1000000 revisions.*caucus node .* --hold-state-level 11/s,
   );
   const flags = ["--backup-dir", backups, "--backup-every-ms=1000", "--backup-keep=1", HOLD];
   await withCluster(

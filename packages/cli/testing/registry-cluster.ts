@@ -85,13 +85,11 @@ export class RegistryCluster implements AsyncDisposable {
 
   /** Sets a role of this name, with permissions as `caucus auth role set` takes them. Returns a token for it. */
   async token(name: string, ...permissions: readonly string[]): Promise<string> {
-    // On a busy machine, a command can use up the default timeout while it derives its certificate.
-    const timeout = "--timeout-ms=30000";
     await eventually(`the role ${name}`, () =>
-      this.caucus("auth", "role", "set", timeout, name, ...permissions),
+      this.caucus("auth", "role", "set", name, ...permissions),
     );
     const created = await eventually("a token", () =>
-      this.caucus("auth", "token", "create", timeout, name, "--role", name),
+      this.caucus("auth", "token", "create", name, "--role", name),
     );
     return /caucus_\S+/.exec(created)?.[0] ?? assert.fail(created);
   }
@@ -101,7 +99,10 @@ export class RegistryCluster implements AsyncDisposable {
     const [member] = this.members.running;
     const endpoint = `${this.#isSecured ? "https" : "http"}://${member?.apiAddress}`;
     const root = this.#isSecured ? ["--secret-file", this.members.secretFile] : [];
-    return output([...words, "--endpoint", endpoint, ...root]);
+    // On a busy machine, a command can use up the default timeout while it derives its certificate.
+    const hasTimeout = words.some((word) => word.startsWith("--timeout-ms"));
+    const timeout = hasTimeout ? [] : ["--timeout-ms=30000"];
+    return output([...words, "--endpoint", endpoint, ...root, ...timeout]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

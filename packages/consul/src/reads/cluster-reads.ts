@@ -1,5 +1,5 @@
 /** The nodes themselves: `agent/self`, `agent/members` and `status/…`. */
-import { arch, freemem, platform, totalmem } from "node:os";
+import { arch, platform, totalmem } from "node:os";
 import { parseAddress } from "@caucus/base";
 import { aclAllows, spellingOf } from "@caucus/kv/internal";
 import { type GossipedNode, type NodeStatus, toHave } from "@caucus/node";
@@ -88,7 +88,7 @@ function registerMachineReads(routes: ConsulRoutes, { config, node }: ConsulCont
     await requireAcl(call, config, { resource: "operator", access: "read" });
     return {
       Host: { os: platform(), kernelArch: arch() },
-      Memory: { total: totalmem(), available: freemem() },
+      Memory: { total: totalmem() },
       CollectionTime: Date.now() * 1e6,
       Errors: null,
     };
