@@ -213,5 +213,6 @@ test("H241: top counts every API, and a throttled address keeps its leases and c
   socket.send(JSON.stringify({ kind: "renew", leases: [id] }));
   await eventually("the socket renews", () => /has throttled.*"renewed"/.test(heard.join()));
   assert.equal(await caucus("throttle delete address:127.0.0.1"), "CALLER  CALLS/S\n");
-  assert.doesNotMatch(await caucus("doctor"), /throttled/);
+  // A member reads the list of throttles four times a second.
+  await eventually("it has ended", async () => !/throttled/.test(await caucus("doctor")));
 });
