@@ -40,6 +40,12 @@ jobs:
           init-shell: none
       - run: git config --global --add safe.directory '*'
       - run: bash .ci/run ${{ matrix.stage }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: failures-${{ strategy.job-index }}
+          path: /tmp/caucus-failure-*
+          if-no-files-found: ignore
 
   # This job has not run. tools/test/mac.long.test.ts runs the same command under an imitation of a Mac.
   macos:
