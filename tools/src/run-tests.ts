@@ -18,8 +18,10 @@ const LONG_FILE_TIMEOUT_MS = 7_200_000;
  * once, those that depend on real time become unreliable.
  */
 const CONCURRENCY = Math.min(availableParallelism() + 1, 4);
-/** Long tests and other programs load a machine fully, and some count a lost leader as a fault. */
+/** Long tests load a machine fully, and some count a lost leader as a fault. */
 const LONG_CONCURRENCY = Math.min(Math.ceil(availableParallelism() / 2), 4);
+/** Other programs wait for their own timers much of the time. */
+const PROGRAMS_CONCURRENCY = Math.max(2, LONG_CONCURRENCY);
 /** Is set once the runner has started itself again in namespaces of its own. */
 const ISOLATED = "TESTS_ARE_ISOLATED";
 /** Names the file in which `.ci/run` collects the failures of all stages. */
@@ -51,7 +53,8 @@ async function main(): Promise<void> {
   if (isLight) preload("end-after-failure.js");
   // Each process that mocks timers would otherwise say so on Node.js 20.
   process.env["NODE_OPTIONS"] += " --disable-warning=ExperimentalWarning";
-  const jobs = selection.jobs ?? (isLight ? CONCURRENCY : LONG_CONCURRENCY);
+  const heavyJobs = isLong ? LONG_CONCURRENCY : PROGRAMS_CONCURRENCY;
+  const jobs = selection.jobs ?? (isLight ? CONCURRENCY : heavyJobs);
   const ordered = longestFirst(selected, workspacesOf(root));
   const folder = mkdtempSync(join(tmpdir(), "caucus-tests-"));
   const files = isLight
