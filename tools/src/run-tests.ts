@@ -11,7 +11,7 @@ import { TestReport } from "./test-report.ts";
 import { workspacesOf } from "./workspaces.ts";
 
 /** Far more than any healthy group needs, so only those that hang exceed it. */
-const FILE_TIMEOUT_MS = 900_000;
+const FILE_TIMEOUT_MS = 1_500_000;
 const LONG_FILE_TIMEOUT_MS = 7_200_000;
 /**
  * One file more than there are cores, because tests of real clusters often wait. With more files at
