@@ -47,6 +47,7 @@ export {
 export { type ReplayedSource, replayStore } from "./import/replay-store.ts";
 export type { KeyChange, SourceRights } from "./import/store-copy.ts";
 export { withoutStragglers } from "./leases/partial-answer.ts";
+export { memberForLabel } from "./membership/member-for-label.ts";
 export { HASH_HISTORY } from "./readers/hash-history.ts";
 export { type ChangesQuery, FIND_REVISION, LIST_CHANGES } from "./readers/history-changes.ts";
 export { SMALL_PAGE_KEYS } from "./readers/list-pages.ts";

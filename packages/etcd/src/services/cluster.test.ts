@@ -13,6 +13,7 @@ test("the id of a replacement never stands for the member that it is to replace"
   const [learner, voter, other] = [memberOf("a", 4), memberOf("b", 4), memberOf("c", 5)];
   const configuration = {
     voters: [voter.key],
+    outgoing: [],
     learners: [learner.key, other.key],
     members: [learner, voter, other],
   } as unknown as Parameters<typeof find>[0];

@@ -2,6 +2,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { CaucusError } from "@caucus/base";
 import { readClientAddress } from "@caucus/kv/internal";
 import type { NodeStatus } from "@caucus/node";
+import { memberForLabel } from "@caucus/node/internal";
 import { shortId } from "../calls/member-view.ts";
 import { type Method, plain, unary, write } from "../calls/method.ts";
 import { etcdError } from "../calls/status.ts";
@@ -56,12 +57,11 @@ export function clusterMethods(parts: ServiceParts): Method[] {
   ];
 }
 
-/** Changes name a member by its label, which means the voter, or else the first of several learners. */
-export function find({ members, voters }: Configuration, id: bigint): Member {
-  const found = members.find(({ key }) => shortId(key) === id);
+/** Changes name a member by its label, so this refuses an id whose label stands for another member. */
+export function find(configuration: Configuration, id: bigint): Member {
+  const found = configuration.members.find(({ key }) => shortId(key) === id);
   if (found === undefined) throw etcdError("member not found");
-  const namesakes = members.filter(({ label }) => label === found.label);
-  const meant = namesakes.find(({ key }) => voters.includes(key)) ?? namesakes[0] ?? found;
+  const meant = memberForLabel(configuration, found.label);
   if (meant !== found) {
     const message = `member ${id.toString(16)} stands by to replace member ${shortId(meant.key).toString(16)}; remove that one first`;
     throw new CaucusError("conflict", message, { outcome: "not_applied" });

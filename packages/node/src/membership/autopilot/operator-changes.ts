@@ -15,7 +15,6 @@ import {
   type ClusterId,
   type Configuration,
   isJoint,
-  isLearner,
   isVoter,
   type Member,
   type MemberKey,
@@ -34,6 +33,7 @@ import { changeError, replyError, transferError } from "../../api/refusals.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
 import { recordPlacement } from "../../upkeep/placements.ts";
+import { memberForLabel } from "../member-for-label.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
 import { objectionToVoters } from "./autopilot-state.ts";
 import { objectionToBuild } from "./join-rules.ts";
@@ -375,34 +375,6 @@ function changedLabels(
       before.learners.includes(key) !== learners.includes(key),
   );
   return changed.map(({ label }) => label);
-}
-
-/**
- * The voter with this label or, if there is none, the learner.
- * @throws CaucusError `invalid_argument`
- */
-function memberForLabel(
-  configuration: Configuration,
-  label: number,
-  accepts: (configuration: Configuration, key: MemberKey) => boolean = isMember,
-): Member {
-  const members = configuration.members.filter(
-    (member) => member.label === label && accepts(configuration, member.key),
-  );
-  const found = members.find(({ key }) => isVoter(configuration, key)) ?? members[0];
-  if (found !== undefined) return found;
-  const allowed = configuration.members
-    .filter(({ key }) => accepts(configuration, key))
-    .map((member) => member.label);
-  throw new CaucusError(
-    "invalid_argument",
-    `label must be one of ${[...new Set(allowed)].join(", ")}, not ${label}; a new node must first be added as a learner`,
-    { outcome: "not_applied", reason: "unknown_member" },
-  );
-}
-
-function isMember(configuration: Configuration, key: MemberKey): boolean {
-  return isVoter(configuration, key) || isLearner(configuration, key);
 }
 
 function sameKeys(some: readonly MemberKey[], others: readonly MemberKey[]): boolean {
