@@ -111,6 +111,7 @@ const BAD: readonly (readonly [readonly string[], RegExp])[] = [
     ["--electoin_timeout_ms=5"],
     /^unknown option --electoin_timeout_ms; did you mean --election-timeout-ms\?$/,
   ],
+  [["--settle", "5s"], /^unknown option --settle; did you mean --settle-ms\?$/],
   [["--zzzzzz"], /^unknown option --zzzzzz; see --help$/],
   [["--storage", "sqlite"], /^--storage must be one of auto, rocksdb, lmdb, memory, not "sqlite"/],
   [["--listen", "10001"], /^--listen must be host:port, like.*, not "10001"/],

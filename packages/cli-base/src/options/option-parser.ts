@@ -173,7 +173,9 @@ function collect(
 
 function unknownOption(written: string, names: ReadonlyMap<string, string>): string {
   const plain = written.slice(2).replaceAll("_", "-");
-  const nearest = nearestName(plain, [...names.keys()]);
+  const known = [...names.keys()];
+  // Other programs have `--timeout 5s`, where our names end with their unit.
+  const nearest = known.find((name) => name === `${plain}-ms`) ?? nearestName(plain, known);
   const hint = nearest === undefined ? "see --help" : `did you mean --${nearest}?`;
   // What follows a space may be a secret, such as a key in PEM.
   return `unknown option ${written.replace(/\s.*/s, " …")}; ${hint}`;
