@@ -25,6 +25,5 @@ export { partitionPoint } from "./partition-point.ts";
 export { terminalText } from "./printable.ts";
 export { Semaphore } from "./semaphore.ts";
 export { shellWord } from "./shell-word.ts";
-export { textCodecs } from "./text-codecs.ts";
 export { TickBudget } from "./tick-budget.ts";
 export { parseU64 } from "./unsigned.ts";

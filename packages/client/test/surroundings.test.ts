@@ -1,6 +1,7 @@
 /** The client in processes that other libraries, or the environment, have changed. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import { connect } from "node:net";
@@ -100,4 +101,17 @@ test("without the global text codecs, as under jsdom, the client writes bytes", 
     .write("k", Uint8Array.of(195, 164)).catch(() => {})`;
   await printed("delete globalThis.TextEncoder; delete globalThis.TextDecoder", program);
   assert.equal(Object(node.seen[0]?.body).value, "ä");
+});
+
+test("a page without a bundler needs only @caucus/base in its import map", () => {
+  const files = new Set([CLIENT, import.meta.resolve("@caucus/base")]);
+  const packages = new Set<string>();
+  for (const file of files) {
+    const code = readFileSync(new URL(file), "utf8");
+    for (const [, name = ""] of code.matchAll(/^(?:import|export) [^;]*?from "(.+)";$/gm)) {
+      if (name.startsWith(".")) files.add(new URL(name, file).href);
+      else packages.add(name);
+    }
+  }
+  assert.deepEqual([...packages], ["@caucus/base"]);
 });

@@ -1,6 +1,5 @@
 /** How the values of a program become the bytes of a key, and back. */
-import { CaucusError, encodeUtf8 } from "@caucus/base";
-import { textCodecs } from "@caucus/base/internal";
+import { CaucusError, encodeUtf8, utf8At } from "@caucus/base";
 import { parseJson } from "../answers/json.ts";
 import { withOutcome } from "../requests/failures.ts";
 import { losslessJson } from "../requests/lossless.ts";
@@ -43,11 +42,7 @@ export const TEXT: ValueFormat<string | Uint8Array, string> = {
     if (value?.[Symbol.toStringTag] !== "Uint8Array")
       throw invalid(what, "must be a string or a Uint8Array; use json() for others");
     try {
-      return {
-        value: new (textCodecs().TextDecoder)("utf-8", { fatal: true, ignoreBOM: true }).decode(
-          value,
-        ),
-      };
+      return { value: utf8At(value, 0, value.length) };
     } catch {
       let latin1 = "";
       for (const byte of value) latin1 += String.fromCharCode(byte);

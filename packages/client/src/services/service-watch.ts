@@ -1,6 +1,5 @@
 /** A watch of many services, which goes on at another node if its own fails. */
 import { CaucusError, type SentEvent, SentEventReader } from "@caucus/base";
-import { textCodecs } from "@caucus/base/internal";
 import { fieldOf } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import {
@@ -114,7 +113,10 @@ async function* messagesOf(
     ...registryRequest("GET", "/api/registry/watch", read, { query }),
     isDownload: true,
   };
-  const decoder = new (textCodecs().TextDecoder)();
+  // Jest's jsdom hides the global.
+  const decoder = new (
+    globalThis.TextDecoder ?? process.getBuiltinModule("node:util").TextDecoder
+  )();
   const reader = new SentEventReader();
   try {
     const body = await loop.run(request, { signal, timeoutMs });
