@@ -11,6 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { dataDirectory } from "../src/data-directory.ts";
 import {
   type DiskState,
   diskRefusal,
@@ -18,6 +19,7 @@ import {
   openStorage,
   refuseStrayFiles,
 } from "../src/index.ts";
+import { LmdbDatabase } from "../src/lmdb/lmdb-database.ts";
 import { throwIfFull } from "../src/lmdb/probe-room.ts";
 import { defaultReserveBytes, nextDiskState } from "../src/space/disk-state.ts";
 
@@ -61,6 +63,27 @@ test("N154: a short write of LMDB means a full disk, even if the reserve has mad
     () => throwIfFull(database, 1),
     (error) => diskRefusal(error) === "full",
   );
+});
+
+test("N154: a read of LMDB after a failed commit names the disk, if that was the cause", (t) => {
+  const directory = dataDirectory(newDirectory(t));
+  mkdirSync(directory.database);
+  const panic = (): never => {
+    throw new Error("MDB_PANIC: Update of meta page failed or environment had fatal error");
+  };
+  const database = new LmdbDatabase(
+    Object({ getBinary: panic, getKeys: panic, getRange: panic }),
+    directory,
+  );
+  const [from, to] = [Uint8Array.of(1), Uint8Array.of(2)];
+  const reads = [
+    () => database.get("state", from),
+    () => database.iterate("state", from, to, 1).next(1),
+    () => database.tally("state", from, to, 1),
+  ];
+  for (const read of reads) assert.throws(read, /MDB_PANIC/);
+  writeFileSync(directory.reserve, "");
+  for (const read of reads) assert.throws(read, (error) => diskRefusal(error) === "full");
 });
 
 test("an empty mount point does not count as writable, and stays empty", async (t) => {

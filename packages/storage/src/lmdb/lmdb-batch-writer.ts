@@ -7,7 +7,6 @@ import { storedKey, storedRange, storedValue } from "./stored-record.ts";
 
 /** Records of cleared ranges that a commit deletes, and one more for each of its own operations. */
 const CLEARED_PER_COMMIT = 1_000;
-const PROBE_BYTES: number = 4 * 1024 * 1024;
 
 /**
  * Writes LMDB in the writer thread. Every commit is flushed, whether or not that was asked for:
@@ -44,8 +43,7 @@ export class LmdbBatchWriter implements BatchWriter {
       });
     } catch (error) {
       // LMDB calls a short write EIO. Another write throws the real reason, such as a full disk.
-      if ((error as { code?: unknown }).code === constants.errno.EIO)
-        throwIfFull(this.#path, PROBE_BYTES);
+      if ((error as { code?: unknown }).code === constants.errno.EIO) throwIfFull(this.#path);
       throw error;
     }
   }

@@ -12,6 +12,7 @@ import {
   type TreeStats,
 } from "./environment.ts";
 import { LmdbStateStore } from "./lmdb-state-store.ts";
+import { throwIfFull } from "./probe-room.ts";
 import { COLUMN_PREFIX_BYTES, checkedValue, storedKey, storedRange } from "./stored-record.ts";
 
 const VALUES_PER_PAGE = 512;
@@ -41,7 +42,7 @@ export class LmdbDatabase implements Database {
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined {
     const stored = storedKey(column, key);
     if (stored.length > STORED_KEY_BYTES_MAX) return undefined;
-    const value = this.#open().getBinary(stored);
+    const value = this.#read((environment) => environment.getBinary(stored));
     return value === undefined ? undefined : this.#checked(stored, value);
   }
 
@@ -53,15 +54,18 @@ export class LmdbDatabase implements Database {
         if (last !== undefined) start = keyAfter(last.key);
         const rows: Row[] = [];
         let bytes = 0;
-        for (const { key, value } of this.#open().getRange(storedRange(column, start, to, count))) {
-          const offset = key.byteOffset + COLUMN_PREFIX_BYTES;
-          rows.push({
-            key: new Uint8Array(key.buffer, offset, key.length - COLUMN_PREFIX_BYTES),
-            value: this.#checked(key, value),
-          });
-          bytes += key.length + value.length;
-          if (bytes > pageBytes) break;
-        }
+        const range = storedRange(column, start, to, count);
+        this.#read((environment) => {
+          for (const { key, value } of environment.getRange(range)) {
+            const offset = key.byteOffset + COLUMN_PREFIX_BYTES;
+            rows.push({
+              key: new Uint8Array(key.buffer, offset, key.length - COLUMN_PREFIX_BYTES),
+              value: this.#checked(key, value),
+            });
+            bytes += key.length + value.length;
+            if (bytes > pageBytes) break;
+          }
+        });
         last = rows.at(-1);
         return rows;
       },
@@ -75,8 +79,10 @@ export class LmdbDatabase implements Database {
 
   tally(column: ColumnName, from: Uint8Array, to: Uint8Array, limit: number): Tally {
     const range = storedRange(column, from, to, limit);
-    const [full] = this.#open().getKeys({ ...range, offset: limit - 1, limit: 1 });
-    const keys = full === undefined ? [...this.#open().getKeys(range)] : [full];
+    const [full] = this.#read((environment) => [
+      ...environment.getKeys({ ...range, offset: limit - 1, limit: 1 }),
+    ]);
+    const keys = full ? [full] : this.#read((environment) => [...environment.getKeys(range)]);
     return { count: full ? limit : keys.length, last: keys.at(-1)?.subarray(COLUMN_PREFIX_BYTES) };
   }
 
@@ -128,6 +134,19 @@ export class LmdbDatabase implements Database {
     const value = checkedValue(key, stored);
     if (value !== undefined) return value;
     throw damagedDatabase(this.#directory, "a record has a wrong checksum");
+  }
+
+  /**
+   * N154: once a commit has failed at its meta page, LMDB refuses every read without saying why. A
+   * reader can meet that before the writer thread has reported the cause, so it asks the disk itself.
+   */
+  #read<T>(read: (environment: Environment) => T): T {
+    try {
+      return read(this.#open());
+    } catch (error) {
+      if (error instanceof Error && error.message.includes("MDB_PANIC")) throwIfFull(this.handle);
+      throw error;
+    }
   }
 
   #open(): Environment {
