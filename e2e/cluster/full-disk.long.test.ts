@@ -182,6 +182,11 @@ for (const engine of ["rocksdb", "lmdb"]) {
         const backup = join(dirname(cluster.node(1).dataDirectory), "backup");
         await trial.run(`backup ${backup}`);
         await trial.run(`backup verify ${backup}`);
+        // Two full disks refuse puts. The third may be only low, and then still has its Raft log.
+        for (const node of cluster.nodes) {
+          if ((await stateOf(node)) !== "low") continue;
+          assert.equal((await ask(node, "/api/compact", { json: {} })).status, 200);
+        }
         await Promise.all(cluster.nodes.map((node) => node.kill()));
         await Promise.all(cluster.nodes.map((node) => node.start()));
         await trial.holdsEverything(await cluster.leader());
