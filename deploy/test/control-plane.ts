@@ -41,7 +41,7 @@ export class ControlPlane implements AsyncDisposable {
   readonly #script: CaucusProcess;
   readonly #folder: string;
   readonly #port: number;
-  #agent: Agent | undefined;
+  readonly #agent: Agent = new Agent({ keepAlive: true });
 
   private constructor(folder: string, port: number, flags: readonly string[]) {
     this.#folder = folder;
@@ -67,7 +67,7 @@ export class ControlPlane implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#agent?.destroy();
+    this.#agent.destroy();
     this.#script.child.kill();
     await this.#script.ended;
   }
@@ -94,7 +94,6 @@ export class ControlPlane implements AsyncDisposable {
   async open(line: string, body?: object): Promise<IncomingMessage> {
     const [method, path] = line.split(" ");
     const read = (name: string): string => readFileSync(join(this.#folder, name), "utf8").trim();
-    this.#agent ??= new Agent({ ca: read("api.crt"), keepAlive: true });
     const type = method === "PATCH" ? "merge-patch+json" : "json";
     const headers = {
       authorization: `Bearer ${read("token")}`,
@@ -107,6 +106,8 @@ export class ControlPlane implements AsyncDisposable {
       path,
       headers,
       agent: this.#agent,
+      // The first request can come while the file is still empty, so it is read for each.
+      ca: read("api.crt"),
     });
     const [answer] = await once(sent.end(body && JSON.stringify(body)), "response");
     return answer;
