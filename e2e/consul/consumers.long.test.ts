@@ -24,9 +24,14 @@ await Promise.all([a1.settled(), a2.settled()]);
 await a1.ok("PUT kv/still", "v");
 const longWaits = Promise.all(
   ["health/service/still", "kv/still"].map(async (path) => {
-    const [{ index }, sinceMs] = [await a1.ask(path), performance.now()];
-    const { status } = await a1.ask(`${path}?index=${index}&wait=80s`);
-    return status === 200 && performance.now() - sinceMs > 79_000;
+    const { index } = await a1.ask(path);
+    const wait = async (): Promise<boolean> => {
+      const sinceMs = performance.now();
+      const { status } = await a1.ask(`${path}?index=${index}&wait=80s`);
+      return status === 200 && performance.now() - sinceMs > 79_000;
+    };
+    // A new agent ends the waits on its registry once, when it sees that it is not cut off.
+    return (await wait()) || wait();
   }),
 ).catch((thrown: unknown) => thrown);
 
