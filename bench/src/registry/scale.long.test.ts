@@ -67,20 +67,18 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
     assert.equal(await entriesAtRest(fleet), 0);
   });
 
-  await context.test("all agents learn that a node with 1,000 instances is removed", async () => {
+  await context.test("V30: a removed node that still runs restores 1,000 instances", async () => {
     const node = "keeper-1";
-    await fleet.reach(
-      await fleet.link.write({ kind: "remove-node", node, ifVersion: 0, reason: "" }),
-    );
+    const removal = await fleet.link.write({ kind: "remove-node", node, ifVersion: 0, reason: "" });
+    await fleet.reach(removal);
     for (const keeper of fleet.keepers) {
-      assert.deepEqual([...keeper.catalog().instancesOf(node)], []);
-      assert.equal(keeper.catalog().head.instances, INSTANCES - LIMITS.instancesOfNode);
+      // The first may already be back.
+      const instances = [...keeper.catalog().instancesOf(node)];
+      assert.ok(instances.every(({ createIndex }) => createIndex > removal));
     }
-    // Its process lives, and so claims its name again.
-    await eventually(
-      "the node is back",
-      async () => (await fleet.catalog()).node(node) !== undefined,
-    );
+    const haveAll = (): boolean =>
+      fleet.keepers.every((keeper) => keeper.catalog().head.instances === INSTANCES);
+    await eventually("the instances are back", haveAll, PATIENCE_MS);
   });
 
   await context.test("the registry takes 15,000 nodes", async () => {
