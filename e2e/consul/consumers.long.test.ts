@@ -28,7 +28,8 @@ const longWaits = Promise.all(
     const wait = async (): Promise<boolean> => {
       const sinceMs = performance.now();
       const { status } = await a1.ask(`${path}?index=${index}&wait=80s`);
-      return status === 200 && performance.now() - sinceMs > 79_000;
+      assert.equal(status, 200, path);
+      return performance.now() - sinceMs > 79_000;
     };
     // A new agent ends the waits on its registry once, when it sees that it is not cut off.
     return (await wait()) || wait();
