@@ -106,7 +106,8 @@ test("a full registry is read whole by pages, by a watch and by Prometheus", asy
         instances += (data["instances"] as unknown[] | undefined)?.length ?? 0;
       if (events.some(({ name }) => name === "mark")) break;
     }
-    assert.equal(instances, registry.catalog().head.instances);
+    // V28: a watch of all services omits the node's own two.
+    assert.equal(instances, 2 * half);
   });
 });
 
