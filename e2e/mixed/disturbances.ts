@@ -8,6 +8,8 @@ import { APIS, Connection } from "./apis.ts";
 import { hadOutage, type Scene } from "./scene.ts";
 
 const PATIENCE_MS = 120_000;
+/** As long as `caucus backup` waits for a deletion. That of a million keys can take minutes. */
+const DELETION_TIMEOUT_MS = 300_000;
 /** An agent avoids a member that has failed for some seconds, and gossip must see it again. */
 const AFTERMATH_MS = 5_000;
 /** At first, the nodes still find space by dropping their logs. A refusal counts once it lasts so long. */
@@ -21,8 +23,8 @@ const CRAWL_PAUSE_MS = 250;
 /** The seed gives each disturbance another `node`. */
 export type Disturbance = (scene: Scene, node: NodeProcess) => Promise<void>;
 
-function retried<Value>(what: string, attempt: () => Promise<Value>) {
-  return eventually(what, attempt, PATIENCE_MS);
+function retried<Value>(what: string, attempt: () => Promise<Value>, timeoutMs = PATIENCE_MS) {
+  return eventually(what, attempt, timeoutMs);
 }
 
 /** Puts keys below `old/`, until there are so many or the disks are full. */
@@ -48,13 +50,14 @@ export async function fill({ cluster, oldKeys, valueBytes }: Scene, keys: number
 
 async function deleteOld(scene: Scene, node: NodeProcess): Promise<void> {
   scene.isDeleting = true;
-  await retried("the old keys are deleted", async () => {
+  const attempt = async (): Promise<void> => {
     const json = { success: [{ op: "delete", prefix: "old/" }] };
     const { body, status } = await ask(node, "/api/txn?timeout_ms=25000", { json });
     if (Object(body).reason !== "deletion_too_large")
       assert.equal(status, 200, JSON.stringify(body));
     else await scene.cluster.caucus("kv", "delete", "--prefix", "old/", "--in-pieces");
-  });
+  };
+  await retried("the old keys are deleted", attempt, DELETION_TIMEOUT_MS);
 }
 
 export function revisionAt(node: NodeProcess): Promise<number> {
