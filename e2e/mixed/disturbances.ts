@@ -23,8 +23,8 @@ const CRAWL_PAUSE_MS = 250;
 /** The seed gives each disturbance another `node`. */
 export type Disturbance = (scene: Scene, node: NodeProcess) => Promise<void>;
 
-function retried<Value>(what: string, attempt: () => Promise<Value>, timeoutMs = PATIENCE_MS) {
-  return eventually(what, attempt, timeoutMs);
+function retried<Value>(what: string, attempt: () => Promise<Value>) {
+  return eventually(what, attempt, PATIENCE_MS);
 }
 
 /** Puts keys below `old/`, until there are so many or the disks are full. */
@@ -57,7 +57,7 @@ async function deleteOld(scene: Scene, node: NodeProcess): Promise<void> {
       assert.equal(status, 200, JSON.stringify(body));
     else await scene.cluster.caucus("kv", "delete", "--prefix", "old/", "--in-pieces");
   };
-  await retried("the old keys are deleted", attempt, DELETION_TIMEOUT_MS);
+  await eventually("the old keys are deleted", attempt, DELETION_TIMEOUT_MS);
 }
 
 export function revisionAt(node: NodeProcess): Promise<number> {
