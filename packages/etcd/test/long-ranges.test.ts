@@ -164,7 +164,9 @@ for (const method of ["Range", "RangeStream"]) {
     });
     assert.deepEqual(new Set(await Promise.all(ends)), new Set(["(0)"]));
     assert.equal(seen.values, 1_500 * 70);
-    assert.ok(seen.bytes <= 72 * MIB, `${seen.bytes} bytes were held`);
+    // Gathering may use all spare memory, and borrow half of that for pages.
+    const { lists, spare } = member.server.budgets.of.user;
+    assert.ok(seen.bytes <= spare.bytesMax + lists.bytesMax / 2, `${seen.bytes} bytes were held`);
     await member.isIdle();
   });
 }
