@@ -19,7 +19,7 @@ jobs:
         node: [20, 22, 24]
         stage: >-
           ${{ fromJSON(github.event_name == 'schedule'
-            && '["long --scale 1", "proof --scale 1"]'
+            && '["e2e --scale 1", "programs --scale 1", "proof --scale 1", "long --scale 1"]'
             || '["test", "e2e", "programs", "proof"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 45 }}

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { needs, sampled } from "@caucus/base/testing/internal";
 import { programOf, RELEASES, runCommand } from "@caucus/cli/internal";
 import {
   ask,
@@ -27,17 +27,17 @@ import {
 } from "../src/sample-data.ts";
 import { assertPlacements, caucus, formedInZone, startStandby } from "../src/sample-operations.ts";
 
-for (const { version } of RELEASES) {
-  for (const engine of ["rocksdb", "lmdb"]) {
-    const archive = join(fixturesOf(version), `${engine}.tar.gz`);
-    // packages/node/test/old-directory.test.ts has the directory of 0.1.0.
-    if (version === "0.1.0") continue;
-
+// packages/node/test/old-directory.test.ts has the directory of 0.1.0.
+for (const [place, { version }] of RELEASES.slice(1).entries()) {
+  const archiveOf = (engine: string): string => join(fixturesOf(version), `${engine}.tar.gz`);
+  // A sample still opens each archive. Most users come from the last release.
+  const engines = place % 2 === 0 ? ["rocksdb", "lmdb"] : ["lmdb", "rocksdb"];
+  for (const engine of sampled(engines, version === RELEASES.at(-1)?.version ? 2 : 1)) {
     test(
       `a directory that ${version} wrote with ${engine} opens whole, and goes on`,
       needs(engine),
       async (t) => {
-        const { folder, sample } = await unpack(t, archive);
+        const { folder, sample } = await unpack(t, archiveOf(engine));
         await withSample(sample, join(folder, "data"), async (cluster) => {
           const node = cluster.node(1);
           const hasRisen = async () =>
@@ -60,9 +60,11 @@ for (const { version } of RELEASES) {
         });
       },
     );
+  }
 
+  for (const engine of sampled(engines.toReversed())) {
     test(`a backup that ${version} made from ${engine} is restored whole`, async (t) => {
-      const { folder, sample } = await unpack(t, archive);
+      const { folder, sample } = await unpack(t, archiveOf(engine));
       const restored = join(folder, "restored");
       const restore = ["restore", join(folder, "backup"), "--data-dir", restored, "--id", "1"];
       await run(process.execPath, [programOf(ROOT), ...restore]);
@@ -79,9 +81,8 @@ for (const { version } of RELEASES) {
     });
   }
 
-  if (version === "0.1.0") continue;
   test(`an export of ${version} is imported whole`, async (t) => {
-    const { folder, sample } = await unpack(t, join(fixturesOf(version), "lmdb.tar.gz"));
+    const { folder, sample } = await unpack(t, archiveOf("lmdb"));
     await withSample(sample, join(folder, "empty"), async (cluster) => {
       await caucus(cluster, "import", join(folder, "export.ndjson"));
       const imported = await answerOf(cluster.node(1), "/api/kv");

@@ -1,5 +1,6 @@
-/** About five minutes of the mixed trial, with the same choices in every run. */
+/** A few minutes of the mixed trial, with the same choices in every run. */
 import { test } from "node:test";
+import { sampled } from "@caucus/base/testing/internal";
 import { whyNoDisks } from "@caucus/cli/testing";
 import { DISTURBANCES } from "./disturbances.ts";
 import { chooseDisturbances, runTrial } from "./trial.ts";
@@ -11,7 +12,10 @@ const SMALL_BURST = { burstRanges: 15 };
 const DRAWN = Object.keys(DISTURBANCES).slice(0, 10);
 const ADDED: Readonly<Record<number, readonly string[]>> = { 4: ["slow clients"], 8: ["revert"] };
 
-for (let seed = 1; seed <= 10; seed++) {
+/** The first five have every disturbance but the burst, whose limit on delays needs an idle machine. */
+const SEEDS = [1, 4, 5, 6, 8, 2, 3, 7, 9, 10];
+
+for (const seed of sampled(SEEDS, 5)) {
   const names = [...chooseDisturbances(seed, DRAWN), ...(ADDED[seed] ?? [])];
   const fillsDisks = names.includes("full disk");
   // Small values would take minutes to fill a disk. And a compaction of RocksDB sometimes uses up the

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { chmodSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { eventually, freePortRow } from "@caucus/base/testing";
+import { sampled } from "@caucus/base/testing/internal";
 import { CAUCUS_BIN } from "@caucus/cli/internal";
 import { createClient } from "@caucus/client";
 import { type Stage, withPrograms } from "./stage.ts";
@@ -11,11 +12,11 @@ const PAGE = readFileSync(new URL("../../../docs/tutorial.md", import.meta.url),
 
 /** Interactive shells without the user's settings. A line editor would echo the commands. */
 const SHELLS = {
-  bash: "bash --norc --noediting +o history",
   zsh: "zsh -f -i +o zle +o promptsp +o promptcr",
+  bash: "bash --norc --noediting +o history",
 };
 
-for (const [name, commandLine] of Object.entries(SHELLS)) {
+for (const [name, commandLine] of sampled(Object.entries(SHELLS))) {
   test(
     `in ${name}, each command of the tutorial succeeds, and prints what the page says`,
     withPrograms([name, "curl", "dig", "script"], (stage) => followTutorial(stage, commandLine)),

@@ -1,4 +1,4 @@
-/** A sample of the mutants, to show that the checkers work. mutants.proof.test.ts runs them all. */
+/** The patches of the mutants, and their runner. mutants.proof.test.ts runs them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { GOSSIP, KINDS } from "../src/run/kinds.ts";
@@ -7,7 +7,6 @@ import { runMutants } from "../src/run/run-mutants.ts";
 import { nextBuild } from "./two-builds.ts";
 
 const MUTANTS = KINDS.flatMap(({ mutants }) => mutants);
-const SAMPLE = ["two votes in a term", "tombstone not sent"];
 
 test("there are at least twenty-six mutants, and each patch matches the build exactly once", () => {
   assert.ok(MUTANTS.length >= 26);
@@ -26,15 +25,6 @@ test("there are at least twenty-six mutants, and each patch matches the build ex
     build.remove();
   }
 });
-
-for (const only of SAMPLE) {
-  test(`a mutant is caught: ${only}`, async () => {
-    const lines: string[] = [];
-    const print = (line: string): void => void lines.push(line);
-    const isKilled = await runMutants({ kinds: KINDS, jobs: 1, steps: 10_000, only, print });
-    assert.ok(isKilled, lines.join("\n"));
-  });
-}
 
 test("a search that runs out of time is listed, and a mutant that breaks the worker survives", async () => {
   const outcomeOf = async (replace: string) => {

@@ -7,7 +7,7 @@ import { withCluster } from "@caucus/cli/testing";
 import { COMPACTION, FAULTS, type Fault } from "./real-faults.ts";
 import { RealLoad } from "./real-load.ts";
 
-const ROUNDS = scaled(60, 2 * Object.keys(FAULTS).length);
+const ROUNDS = scaled(60, Object.keys(FAULTS).length);
 
 test(`${ROUNDS} rounds of kills, stops and hanging processes lose nothing`, async (t) => {
   await withCluster({ ports: "shared", flags: COMPACTION }, async (cluster) => {

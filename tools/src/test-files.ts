@@ -70,7 +70,7 @@ export interface TestSelection {
 export interface TestArguments extends TestSelection {
   /** No long file begins after this time, and the next run with it goes on with the rest. */
   readonly minutes: number | undefined;
-  /** The share of their rounds and minutes that long tests and proofs run. Default 0.1. */
+  /** The share of their rounds, minutes and variants that tests run. Default 0.1. */
   readonly scale: number;
   /** Processes that run tests at the same time. */
   readonly jobs: number | undefined;

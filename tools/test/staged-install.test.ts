@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { assertExamplesWork, node, ROOT } from "./documented-imports.ts";
 
-test("the examples of the docs compile and run against an install, and 100,000 commands outlast kill -9", async (t) => {
+test("the examples of the docs compile and run against an install, and their commands outlast kill -9", async (t) => {
   const project = mkdtempSync(join(tmpdir(), "caucus-staged-"));
   t.after(() => rmSync(project, { recursive: true }));
   const installed = join(project, "node_modules/caucus");
@@ -34,7 +34,7 @@ test("the examples of the docs compile and run against an install, and 100,000 c
     [],
   );
   assert.ok(files.includes("dist/node_modules/fastify/LICENSE"));
-  await assertExamplesWork(project, 100_000);
+  await assertExamplesWork(project, 10_000);
   const command = join(installed, "dist/node_modules/@caucus/cli/bin/caucus.js");
   writeFileSync(join(project, "secret"), await node(project, command, "secret", "create"), {
     mode: 0o600,

@@ -1,13 +1,15 @@
 /** Three members and an agent for the programs that were written for Consul, plain or with a secret. */
 import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { sampled } from "@caucus/base/testing/internal";
 import { type CaucusProcess, RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { type Secured, startSecured } from "../../consul/acl/secured-cluster.ts";
 import { launchConsul } from "../../testing/consul-process.ts";
 import { call, START_MS_MAX, type Stage } from "../stage.ts";
 
-export const MODES = ["plain", "with a secret"] as const;
+type Mode = "plain" | "with a secret";
+export const MODES: readonly Mode[] = sampled(["with a secret", "plain"]);
 
 export const ROOT_TOKEN = "the-root-token";
 export const AS_ROOT: Record<string, string> = { "x-consul-token": ROOT_TOKEN };
@@ -30,7 +32,7 @@ export interface ConsulStage {
 /** With a secret, the token has only these permissions. */
 export async function startAsConsul(
   stage: Stage,
-  mode: (typeof MODES)[number],
+  mode: Mode,
   ...permissions: readonly string[]
 ): Promise<ConsulStage> {
   const secret = mode === "plain" ? {} : { secret: createSecret() };

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { sampled } from "@caucus/base/testing/internal";
 import {
   type Endpoint,
   FAULTY_MACHINES,
@@ -36,7 +37,7 @@ for (const mode of MODES) {
   );
 }
 
-for (const role of ["follower", "leader"]) {
+for (const role of sampled(["leader", "follower"])) {
   test(
     `H155: when a ${role} is cut off, its holder stops before the next starts, and an agent's goes on`,
     withPrograms(["consul"], async (stage) => {

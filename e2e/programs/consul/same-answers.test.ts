@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
+import { scaled } from "@caucus/base/testing/internal";
 import { ConsulApi } from "../../consul/consul-api.ts";
 import { firstDifference, play, RECORDED, randomCalls } from "../../consul/random-calls.ts";
 import { withPrograms } from "../stage.ts";
 import { MODES, startAsConsul, startConsul } from "./consul-stage.ts";
 
 const RECORDED_CALLS = 400;
-const { CALLS = "2000", RECORD, SEED = "1" } = process.env;
+const { CALLS = scaled(2_000, RECORDED_CALLS), RECORD, SEED = "1" } = process.env;
 
 for (const mode of MODES)
   test(

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { scaled } from "@caucus/base/testing/internal";
 import {
   firstUnmeantDifference,
   OWN_NODE,
@@ -14,7 +15,7 @@ import { withPrograms } from "../stage.ts";
 import { ROOT_TOKEN, startConsul, WITH_ACLS } from "./consul-stage.ts";
 
 const RECORDED_CALLS = 600;
-const { RECORD, ROUNDS = "40", SEED = "1" } = process.env;
+const { RECORD, ROUNDS = scaled(40, 10), SEED = "1" } = process.env;
 
 test(
   "through an agent, random tokens are allowed, filtered and refused as by Consul",

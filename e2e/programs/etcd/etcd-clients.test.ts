@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { sampled } from "@caucus/base/testing/internal";
 import { Etcd3 } from "etcd3";
 import { outputOf, REPOSITORY, run } from "../../testing/programs.ts";
 import { type Stage, withPrograms } from "../stage.ts";
@@ -200,7 +201,7 @@ const CLIENTS = [
   ["through HAProxy", ["haproxy", "curl", "etcdctl"], haproxy],
 ] as const;
 
-for (const usesTls of [false, true]) {
+for (const usesTls of sampled([true, false])) {
   describe(usesTls ? "the etcd port with TLS" : "the etcd port without TLS", () => {
     let port: EtcdPort;
     before(async () => {

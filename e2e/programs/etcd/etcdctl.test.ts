@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { sampled } from "@caucus/base/testing/internal";
 import type { CaucusProcess } from "@caucus/cli/testing";
 import { outputOf } from "../../testing/programs.ts";
 import { type Stage, stop, withPrograms } from "../stage.ts";
@@ -52,7 +53,7 @@ const asUser = () => [
   `--user=app:${port.tls?.token ?? "any"}`,
 ];
 
-for (const usesTls of [false, true]) {
+for (const usesTls of sampled([true, false])) {
   describe(usesTls ? "etcdctl with TLS" : "etcdctl without TLS", () => {
     before(async () => {
       port = await startEtcdPort(3, usesTls);

@@ -3,6 +3,7 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { scaled } from "@caucus/base/testing/internal";
 import { shell, startExample } from "../example.ts";
 import { START_MS_MAX, withPrograms } from "../stage.ts";
 import { clientOf } from "./kubernetes-client.ts";
@@ -41,6 +42,8 @@ const MAPS = "/api/v1/namespaces/default/configmaps";
 const PREFIX = "/registry/configmaps/default/map-";
 /** The API server deletes the objects of one request in turn, and gives up after a minute. */
 const DELETIONS = 10;
+const DELETED = DELETIONS * 20 * scaled(5);
+const OBJECTS = DELETED + 20;
 
 /**
  * The API server ends a watch that falls behind, and client-go then resumes after the last revision that it
@@ -88,8 +91,8 @@ async function undoesMistakes(
       `XDG_STATE_HOME="${folder}" npx caucus ${line} --endpoint 127.0.0.1:${portBase} --timeout-ms 60000 2>&1`,
     );
   using informer = await startInformer(ask);
-  for (let first = 0; first < 1_020; first += 20) {
-    const fate = first < 1_000 ? `deleted-${(first / 20) % DELETIONS}` : "overwritten";
+  for (let first = 0; first < OBJECTS; first += 20) {
+    const fate = first < DELETED ? `deleted-${(first / 20) % DELETIONS}` : "overwritten";
     const labels = { fate, state: "good" };
     const create = async (n: number) =>
       text(await ask(MAPS, { metadata: { name: `map-${n}`, labels }, data: { n: `${n}` } }));
@@ -106,7 +109,7 @@ async function undoesMistakes(
     ]);
   const overwrite = () =>
     kubectl("kubectl label configmaps -l fate=overwritten state=bad --overwrite");
-  await watchSees(1_020);
+  await watchSees(OBJECTS);
   const time = new Date(
     JSON.parse(
       await caucus(`kv changes ${PREFIX} --json`).then((all) => `${all.trim().split("\n").at(-1)}`),
@@ -116,12 +119,12 @@ async function undoesMistakes(
     await watchSees(0);
     assert.match(
       await caucus(`kv revert ${PREFIX} --to ${time} --yes ${more}`),
-      /create 1000, overwrite 20, delete 0/,
+      new RegExp(`create ${DELETED}, overwrite 20, delete 0`),
     );
-    await watchSees(1_020);
+    await watchSees(OBJECTS);
     assert.equal(
       JSON.parse(await text(await ask(`${MAPS}?labelSelector=state=good`))).items.length,
-      1_020,
+      OBJECTS,
     );
   };
   const spoil = async () => {

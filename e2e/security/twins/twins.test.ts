@@ -1,10 +1,11 @@
 /** `SEED` and `ROUNDS` choose other requests. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { scaled } from "@caucus/base/testing/internal";
 import { RandomRequests, type Request } from "./random-requests.ts";
 import { CALLERS, startTwin } from "./twin.ts";
 
-const { ROUNDS = "6", SEED = "1" } = process.env;
+const { ROUNDS = scaled(6, 2), SEED = "1" } = process.env;
 
 /** Revisions, times, ids and ports differ between any two clusters. */
 const OF_CLUSTER = [
