@@ -33,7 +33,7 @@ export class Bystander {
     this.#signal = signal;
   }
 
-  /** Resolves once it holds its lock. It then works until the signal is aborted. */
+  /** Resolves once it holds its lock and its watch is open. It then works until the signal is aborted. */
   async start(revision: number): Promise<void> {
     const { api, at, name } = this.#post;
     await eventually(`${name} writes`, () => this.#write());
@@ -51,6 +51,7 @@ export class Bystander {
       if (!(await api.renew(at, lease)) && performance.now() < succeededMs + TTL_SECONDS * 1_000)
         this.#note("its lease has ended early");
     }, "renewal");
+    await eventually(`${name} has an event`, () => Boolean(this.#seen?.size));
   }
 
   /** Call this after the disturbances. */

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createSeededRng, nextInteger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
-import { ask } from "@caucus/cli/testing";
+import { ask, metric } from "@caucus/cli/testing";
 import { APIS, Connection, PREFIX } from "./apis.ts";
 import { Bystander } from "./bystander.ts";
 import { backUp, DISTURBANCES, fill, revisionAt } from "./disturbances.ts";
@@ -55,6 +55,12 @@ export async function runTrial(
     if (!setUp.hasSmallDisks) await fill(scene, setUp.keys);
     const revision = await revisionAt(members.node(1));
     await Promise.all(bystanders.map((each) => each.start(revision)));
+    // N187: a pause can use up the time that a compaction gives a watch which still reads old events.
+    for (const node of members.nodes)
+      await eventually(
+        "the watches are up to date",
+        async () => (await metric(node, "caucus_watches_behind")) === 0,
+      );
     if (setUp.hasSmallDisks) await fill(scene, Number.POSITIVE_INFINITY);
     const first = nextInteger(rng, 3);
     const running = names.map(async (name, at) => {
