@@ -20,6 +20,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.5.0", commit: "70c57098" },
   { version: "0.6.0", commit: "7e3a5dc4" },
   { version: "0.7.0", commit: "a29fe2c0" },
+  { version: "0.8.0", commit: "4009717e" },
 ];
 
 const ROOT = resolve(import.meta.dirname, "../../../..");
