@@ -5,14 +5,11 @@
 
 import { benchCounts } from "./counts/counts-bench.ts";
 import { benchCrowded } from "./crowds/crowded-bench.ts";
-import { benchDashboard } from "./dashboard/dashboard-bench.ts";
 import { benchDeletes } from "./deletes/deletes-bench.ts";
 import { benchFailover, printFailovers } from "./failover/failover-bench.ts";
 import { benchLimping } from "./failover/limping-bench.ts";
 import { benchGossipFuzz } from "./fuzzers/gossip-fuzz.ts";
 import { benchJunk } from "./fuzzers/junk-bench.ts";
-import { benchGossipClusters } from "./gossip/gossip-clusters.ts";
-import { benchGossipThousand } from "./gossip/gossip-thousand.ts";
 import { benchKubernetes } from "./kubernetes/kubernetes-bench.ts";
 import { benchBeyond } from "./large-store/beyond-bench.ts";
 import { benchLarge } from "./large-store/large-bench.ts";
@@ -41,7 +38,6 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   compare: benchCommit,
   counts: benchCounts,
   crowded: benchCrowded,
-  dashboard: benchDashboard,
   fleet: benchFleet,
   footprint: benchFootprint,
   heavy: benchHeavy,
@@ -64,8 +60,6 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
 const BENCHES: Readonly<Record<string, () => Promise<void>>> = {
   failover: async () => printFailovers(await benchFailover({ kills: 20, stops: 5, clients: 6 })),
   deletes: benchDeletes,
-  "gossip-clusters": benchGossipClusters,
-  "gossip-thousand": benchGossipThousand,
   "gossip-fuzz": benchGossipFuzz,
   junk: () => benchJunk(),
 };
