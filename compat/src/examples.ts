@@ -1,6 +1,7 @@
 /** Compiles and runs the README examples of a release, as a project beside a checkout would. */
 import {
   cpSync,
+  existsSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -9,19 +10,29 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { freePorts } from "@caucus/base/testing";
+import { RELEASES } from "@caucus/cli/internal";
 import { fixturesOf, ROOT, run } from "./releases.ts";
 
 const TSC: string = join(ROOT, "node_modules/typescript/bin/tsc");
 const STRICT: readonly string[] = ["--strict", "--module", "nodenext", "--target", "es2023"];
 const RUN_LIMIT_MS = 60_000;
 
-/** The names of a release's examples, without their endings. */
-export function examplesOf(version: string): readonly string[] {
-  return readdirSync(join(fixturesOf(version), "examples"))
-    .filter((file) => !file.startsWith("."))
-    .map((file) => file.slice(0, -3));
+/**
+ * The paths of a release's examples, by their names without endings. The folder of a release has only
+ * those that it added or changed, and the others are those of the release before it.
+ */
+export function examplesOf(version: string): ReadonlyMap<string, string> {
+  const paths = new Map<string, string>();
+  for (const release of RELEASES) {
+    const folder = join(fixturesOf(release.version), "examples");
+    const files = existsSync(folder) ? readdirSync(folder) : [];
+    for (const file of files.filter((name) => !name.startsWith(".")))
+      paths.set(file.slice(0, -3), join(folder, file));
+    if (release.version === version) break;
+  }
+  return paths;
 }
 
 export class ExampleProject {
@@ -29,7 +40,8 @@ export class ExampleProject {
 
   /** `root` is the built checkout whose packages the examples get. */
   constructor(version: string, root: string) {
-    cpSync(join(fixturesOf(version), "examples"), this.#folder, { recursive: true });
+    for (const path of examplesOf(version).values())
+      cpSync(path, join(this.#folder, basename(path)));
     symlinkSync(join(root, "node_modules"), join(this.#folder, "node_modules"), "junction");
     writeFileSync(join(this.#folder, "package.json"), '{ "type": "module" }');
   }

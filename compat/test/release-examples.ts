@@ -10,7 +10,7 @@ export function testExamples(version: string, what: "compile" | "compile and run
     t.after(() => project.remove());
     assert.equal(await project.compile(), "");
     if (what === "compile") return;
-    for (const name of examplesOf(version).filter((one) => one !== "client")) {
+    for (const name of [...examplesOf(version).keys()].filter((one) => one !== "client")) {
       await t.test(name, () => project.run(name));
     }
     await t.test("client", () => runClient(project, version));
