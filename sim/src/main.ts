@@ -2,6 +2,7 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import type { SimulationKind } from "./kernel/simulation-kind.ts";
+import { changedSince, withMutantsOf } from "./run/changed-mutants.ts";
 import { KINDS } from "./run/kinds.ts";
 import { runMutants } from "./run/run-mutants.ts";
 import { runSeeds } from "./run/run-seeds.ts";
@@ -17,6 +18,7 @@ Options:
   --jobs N     processes (default: one per core)
   --quiet      with --seed: no trace, only the result
   --only TEXT  with --mutants: only those whose name contains TEXT
+  --changed C  with --mutants: only those of source files that differ from the commit C
   --record     with --mutants: note the seed that catches each, which later runs try first`;
 
 const DEFAULT_STEPS = 10_000;
@@ -67,6 +69,7 @@ async function main(): Promise<boolean> {
       jobs: { type: "string" },
       quiet: { type: "boolean" },
       only: { type: "string" },
+      changed: { type: "string" },
       record: { type: "boolean" },
       help: { type: "boolean" },
     },
@@ -75,6 +78,8 @@ async function main(): Promise<boolean> {
     console.log(USAGE);
     return true;
   }
+  const stray = (["only", "changed", "record"] as const).find((name) => name in values);
+  if (stray !== undefined && values.mutants !== true) throw new Error(`--${stray} needs --mutants`);
   const steps = numberOf("steps", values.steps, DEFAULT_STEPS);
   const from = numberOf("from", values.from, 1);
   const jobs = numberOf("jobs", values.jobs, availableParallelism());
@@ -90,7 +95,10 @@ async function main(): Promise<boolean> {
   }
   if (values.mutants === true) {
     const isRecording = values.record === true;
-    return await runMutants({ kinds, jobs, steps, only: values.only, isRecording });
+    const changed = values.changed === undefined ? undefined : changedSince(values.changed);
+    const hunted =
+      changed === undefined ? kinds : kinds.map((kind) => withMutantsOf(changed, kind));
+    return await runMutants({ kinds: hunted, jobs, steps, only: values.only, isRecording });
   }
   if (values.seeds !== undefined) {
     const range = { from, seeds: numberOf("seeds", values.seeds, 1), steps, jobs };

@@ -1,9 +1,12 @@
 /** The patches of the mutants, and their runner. mutants.proof.test.ts runs them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GOSSIP, KINDS } from "../src/run/kinds.ts";
+import { TURNS } from "@caucus/base/testing/internal";
+import { changedSince, withMutantsOf } from "../src/run/changed-mutants.ts";
+import { GOSSIP, KINDS, RAFT } from "../src/run/kinds.ts";
 import { PatchedBuild } from "../src/run/patched-build.ts";
 import { runMutants } from "../src/run/run-mutants.ts";
+import { sampledKinds } from "./sampled-mutants.ts";
 import { nextBuild } from "./two-builds.ts";
 
 const MUTANTS = KINDS.flatMap(({ mutants }) => mutants);
@@ -24,6 +27,23 @@ test("there are at least twenty-six mutants, and each patch matches the build ex
   } finally {
     build.remove();
   }
+});
+
+test("ten turns of the proof cover every mutant", () => {
+  const turns = Array.from({ length: TURNS }, (_, place) =>
+    sampledKinds({ scale: 0.1, turn: place + 1 }).flatMap(({ mutants }) => mutants),
+  );
+  assert.deepEqual(new Set(turns.flat()), new Set(MUTANTS));
+  for (const { length } of turns) assert.ok(length < MUTANTS.length / 5);
+});
+
+test("a changed source file chooses the mutants that patch it, and an unknown commit is refused", () => {
+  const source = "packages/raft/src/core/replication/announce.ts";
+  const { mutants } = withMutantsOf([source, "README.md"], RAFT);
+  assert.ok(mutants.length > 0 && mutants.length < RAFT.mutants.length);
+  for (const { patches } of mutants) assert.ok(patches.some(({ file }) => /announce/.test(file)));
+  assert.deepEqual(withMutantsOf([source], GOSSIP).mutants, []);
+  assert.throws(() => changedSince("no-such"), /must name a commit .* not "no-such"/);
 });
 
 test("a search that runs out of time is listed, and a mutant that breaks the worker survives", async () => {

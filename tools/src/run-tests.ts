@@ -1,12 +1,15 @@
-/** Runs the compiled tests of one suite, in all workspaces. */
+/** Runs the compiled tests of one suite, or those of a release, in all workspaces. */
+import { spawnSync } from "node:child_process";
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { TURNS } from "@caucus/base/testing/internal";
 import { runWithOnlyLoopback } from "./only-loopback.ts";
-import { runInPieces } from "./run-in-pieces.ts";
+import { Pieces } from "./pieces.ts";
 import { listFiles } from "./source-tree.ts";
 import { groupFiles, longestFirst, parseTestArguments, selectTestFiles } from "./test-files.ts";
+import { partsOf, type TestPart } from "./test-parts.ts";
 import { TestReport } from "./test-report.ts";
 import { workspacesOf } from "./workspaces.ts";
 
@@ -39,9 +42,63 @@ async function main(): Promise<void> {
   for (const path of stale) console.log(`not run, its source is gone (npm run fix): ${path}`);
   if (selected.length === 0) throw new Error("no test file matches");
 
-  const { minutes, scale, suite } = selection;
+  const { minutes, suite } = selection;
+  const commit = describeCommit();
+  const turn = selection.turn ?? turnOf(commit);
+  console.log(`Samples take turn ${turn} of ${TURNS}; --turn ${turn} repeats that on any commit.`);
+  const folder = mkdtempSync(join(tmpdir(), "caucus-tests-"));
+  process.env["TEST_RELEASES"] ??= folder;
+  process.env["TEST_TURN"] = String(turn);
+  const failuresFile = process.env[FAILURES_FILE];
+  // Tests of this runner make runs that are meant to fail.
+  delete process.env[FAILURES_FILE];
+  const parts = partsOf(longestFirst(selected, workspacesOf(root)), selection);
+  const pieces =
+    minutes === undefined && suite !== "release"
+      ? undefined
+      : new Pieces(suite, parts, commit, minutes ?? Number.POSITIVE_INFINITY);
+  const report = new TestReport(
+    selection.isVerbose || !isLight(suite) || process.env["CI"] === "true",
+  );
+  const run = { folder, jobs: selection.jobs, pieces, report };
+  let hasPassed = true;
+  for (const part of pieces?.waiting() ?? parts)
+    hasPassed = (await runPart(part, run)) && hasPassed;
+  rmSync(folder, { recursive: true });
+  report.print();
+  if (pieces !== undefined) console.log(pieces.summary());
+  if (failuresFile !== undefined && !hasPassed) appendFileSync(failuresFile, report.failures);
+  process.exitCode = hasPassed ? 0 : 1;
+}
+
+/** The start of the commit's hash, with `-dirty` if files differ from it. */
+function describeCommit(): string {
+  const args = ["describe", "--always", "--dirty", "--abbrev=8", "--exclude=*"];
+  return spawnSync("git", args, { encoding: "utf8" }).stdout?.trim() || "no commit";
+}
+
+function turnOf(commit: string): number {
+  return ((Number.parseInt(commit.slice(0, 8), 16) || 0) % TURNS) + 1;
+}
+
+function isLight(suite: string): boolean {
+  return suite === "short" || suite === "e2e";
+}
+
+/** What the parts of a run share. */
+interface Run {
+  readonly folder: string;
+  readonly jobs: number | undefined;
+  readonly pieces: Pieces | undefined;
+  readonly report: TestReport;
+}
+
+/** Returns whether the part has passed. */
+async function runPart(part: TestPart, run: Run): Promise<boolean> {
+  const { folder, pieces, report } = run;
+  const { files, scale, suite } = part;
   const isLong = suite === "long" || suite === "proof";
-  const isLight = suite === "short" || suite === "e2e";
+  const outer = { ...process.env };
   if (!isLong) {
     preload("optimize-later.js");
     // Only long tests ask a registry, and reading these would double what a process costs to start.
@@ -50,34 +107,28 @@ async function main(): Promise<void> {
   process.env["TEST_SCALE"] = String(scale);
   const timeoutMs = isLong ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
   giveChildrenDeadline(timeoutMs);
-  if (isLight) preload("end-after-failure.js");
+  if (isLight(suite)) preload("end-after-failure.js");
   // Each process that mocks timers would otherwise say so on Node.js 20.
   process.env["NODE_OPTIONS"] += " --disable-warning=ExperimentalWarning";
   const heavyJobs = isLong ? LONG_CONCURRENCY : PROGRAMS_CONCURRENCY;
-  const jobs = selection.jobs ?? (isLight ? CONCURRENCY : heavyJobs);
-  const ordered = longestFirst(selected, workspacesOf(root));
-  const folder = mkdtempSync(join(tmpdir(), "caucus-tests-"));
-  process.env["TEST_RELEASES"] ??= folder;
-  const files = isLight
-    ? groupFiles(ordered, (path) => readFileSync(path, "utf8")).map((group, place) =>
-        entryOf(group, join(folder, `${place}.mjs`)),
-      )
-    : ordered;
+  const jobs = run.jobs ?? (isLight(suite) ? CONCURRENCY : heavyJobs);
   const entry = (file: string): string =>
-    isLong && file.startsWith("e2e/dist/programs/") ? isolated(file, folder) : file;
-  const report = new TestReport(selection.isVerbose || !isLight || process.env["CI"] === "true");
-  const failuresFile = process.env[FAILURES_FILE];
-  // Tests of this runner make runs that are meant to fail.
-  delete process.env[FAILURES_FILE];
-  const hasPassed = await (minutes === undefined
-    ? report.run(files.map(entry), timeoutMs, jobs)
-    : runInPieces(files, { jobs, minutes, scale }, (file) =>
-        report.run([entry(file)], timeoutMs, 1),
-      ));
-  rmSync(folder, { recursive: true });
-  report.print();
-  if (failuresFile !== undefined && !hasPassed) appendFileSync(failuresFile, report.failures);
-  process.exitCode = hasPassed ? 0 : 1;
+    file.startsWith("e2e/dist/programs/") && process.env[ISOLATED] === undefined
+      ? isolated(file, folder)
+      : file;
+  try {
+    if (pieces !== undefined)
+      return await pieces.run(part, jobs, (file) => report.run([entry(file)], timeoutMs, 1));
+    const entries = isLight(suite)
+      ? groupFiles(files, (path) => readFileSync(path, "utf8")).map((group, place) =>
+          entryOf(group, join(folder, `${place}.mjs`)),
+        )
+      : files.map(entry);
+    return (await report.run(entries, timeoutMs, jobs)).hasPassed;
+  } finally {
+    delete process.env["NODE_OPTIONS"];
+    Object.assign(process.env, outer);
+  }
 }
 
 /** Returns the file that runs a group. If that takes a file of its own, it is written to `spare`. */
@@ -89,7 +140,7 @@ function entryOf(group: readonly string[], spare: string): string {
 
 /** Returns a file that runs a test with only loopback. Other long tests need the network. */
 function isolated(file: string, folder: string): string {
-  const path = join(folder, `${basename(file)}.mjs`);
+  const path = join(folder, `${file.replaceAll("/", "-")}.mjs`);
   const lines = [
     `import { runWithOnlyLoopback } from "${new URL("only-loopback.js", import.meta.url)}";`,
     `process.exitCode = runWithOnlyLoopback(${JSON.stringify([process.execPath, file])});`,

@@ -55,6 +55,8 @@ test("a number that makes no sense is refused", () => {
   assert.throws(() => parseTestArguments(["--long", "--minutes"]), /--minutes must be .* not ""/);
   assert.throws(() => parseTestArguments(["--scale=2"]), /up to 1, not "2"/);
   assert.throws(() => parseTestArguments(["--minutes=2"]), /only test:long/);
+  for (const turn of ["0", "11", "1.5", ""])
+    assert.throws(() => parseTestArguments([`--turn=${turn}`]), /an integer from 1 to 10/);
 });
 
 test("each file is in one suite, and npm test also finds a test of real processes by its path", () => {

@@ -1,5 +1,6 @@
 /** Which test files a run takes, and how they are shared among processes. */
 import { parseArgs } from "node:util";
+import { TURNS } from "@caucus/base/testing/internal";
 
 /** `short` is `npm test`, and each other suite is `npm run test:SUITE`. */
 export type Suite = "short" | "e2e" | "programs" | "proof" | "long";
@@ -38,7 +39,7 @@ const SLOW_FILES = [
   "sim/test/round-trips",
 ];
 
-function suiteOf(source: string): Suite {
+export function suiteOf(source: string): Suite {
   if (source.endsWith(".long.test.ts")) return "long";
   if (source.endsWith(".proof.test.ts")) return "proof";
   if (source.startsWith("e2e/programs/")) return "programs";
@@ -52,26 +53,31 @@ const OPTIONS = {
   programs: { type: "boolean" },
   proof: { type: "boolean" },
   long: { type: "boolean" },
+  release: { type: "boolean" },
   minutes: { type: "string" },
   scale: { type: "string" },
+  turn: { type: "string" },
   jobs: { type: "string" },
   verbose: { type: "boolean" },
 } as const;
 const USAGE =
-  "use --long, --e2e, --programs or --proof; --minutes N, --scale N, --jobs N, --verbose; and parts of paths";
+  "use --long, --e2e, --programs, --proof or --release; --minutes N, --scale N, --turn N, --jobs N, --verbose; and parts of paths";
 
 export interface TestSelection {
-  readonly suite: Suite;
+  /** A release runs all suites. */
+  readonly suite: Suite | "release";
   /** Keep files whose source path contains one of these; empty keeps all. */
   readonly pathParts: readonly string[];
 }
 
 /** The command-line arguments of `npm test`. */
 export interface TestArguments extends TestSelection {
-  /** No long file begins after this time, and the next run with it goes on with the rest. */
+  /** No file begins after this time, and the next run with it goes on with the rest. */
   readonly minutes: number | undefined;
   /** The share of their rounds, minutes and variants that tests run. Default 0.1. */
   readonly scale: number;
+  /** Which cases a sample takes. By default, the commit decides. */
+  readonly turn: number | undefined;
   /** Processes that run tests at the same time. */
   readonly jobs: number | undefined;
   /** Whether to list every test, which the first two stages otherwise do only in CI. */
@@ -91,7 +97,7 @@ export function sourceOf(compiled: string): string {
 }
 
 export function isSelected(source: string, { pathParts, suite }: TestSelection): boolean {
-  const own = suiteOf(source);
+  const own = suite === "release" ? suite : suiteOf(source);
   if (pathParts.length === 0) return own === suite;
   // Whoever names a path should not have to know whether its tests start processes.
   const isInSuite = own === suite || (own === "e2e" && suite === "short");
@@ -122,10 +128,11 @@ export function parseTestArguments(args: readonly string[]): TestArguments {
   const { positionals, values } = parseArgs({ args: [...args], options: OPTIONS, strict: false });
   const unknown = Object.keys(values).find((name) => !(name in OPTIONS));
   if (unknown !== undefined) throw new Error(`unknown option --${unknown}; ${USAGE}`);
-  const suites = ["e2e", "programs", "proof", "long"] as const;
+  const suites = ["e2e", "programs", "proof", "long", "release"] as const;
   const [suite = "short", second] = suites.filter((name) => name in values);
   if (second !== undefined) throw new Error(`second option --${second}; ${USAGE}`);
-  if ("minutes" in values && suite !== "long") throw new Error("only test:long takes --minutes");
+  if ("minutes" in values && suite !== "long" && suite !== "release")
+    throw new Error("only test:long and test:release take --minutes");
   const numberOf = (name: string, max: number): number | undefined => {
     const text = values[name] === true ? "" : values[name];
     if (text === undefined) return undefined;
@@ -133,12 +140,16 @@ export function parseTestArguments(args: readonly string[]): TestArguments {
     throw new Error(`--${name} must be a number above 0 and up to ${max}, not "${text}"`);
   };
   const jobs = numberOf("jobs", 64);
+  const turn = values["turn"] === true ? "" : values["turn"];
+  if (turn !== undefined && !(/^[1-9]\d*$/.test(String(turn)) && Number(turn) <= TURNS))
+    throw new Error(`--turn must be an integer from 1 to ${TURNS}, not "${turn}"`);
   return {
     suite,
     // Accept a compiled path, or one that starts with ./, in place of the source path.
     pathParts: positionals.map((arg) => sourceOf(arg.replace(/^\.\//, ""))),
     minutes: numberOf("minutes", 10_000),
     scale: numberOf("scale", 1) ?? 0.1,
+    turn: numberOf("turn", TURNS),
     jobs: jobs && Math.ceil(jobs),
     isVerbose: "verbose" in values,
   };

@@ -15,6 +15,12 @@ const KEPT_LOGS = /^The logs and records of the failed test are kept in .*/gm;
 const LATE_ERROR = /generated asynchronous activity/;
 const CAUSE_CHARACTERS_MAX = 400;
 
+export interface RunOutcome {
+  readonly hasPassed: boolean;
+  /** The reasons for which tests were skipped, each once. */
+  readonly skips: readonly string[];
+}
+
 /** Runs files with Node's own runner, and adds up what several runs find. */
 export class TestReport {
   /** Only there can `.ci/run` provide all that the tests need. */
@@ -33,10 +39,10 @@ export class TestReport {
     this.#isVerbose = isVerbose;
   }
 
-  /** Returns whether all files have passed. */
-  async run(paths: readonly string[], timeoutMs: number, concurrency: number): Promise<boolean> {
+  async run(paths: readonly string[], timeoutMs: number, concurrency: number): Promise<RunOutcome> {
     const files = paths.map((path) => resolve(path));
     const unfinished = new Set(files);
+    const skips = new Set<string>();
     let hasFailed = false;
     const events = run({
       files,
@@ -60,6 +66,7 @@ export class TestReport {
       this.#failures.push(`${name}: ${cause}`);
     });
     events.on("test:pass", ({ name, skip }) => {
+      if (skip) skips.add(skip === true ? "no reason given" : skip);
       if (typeof skip !== "string" || !UNMET_NEED.test(skip)) return;
       this.#lacking.set(skip, [...(this.#lacking.get(skip) ?? []), name]);
       hasFailed ||= this.#isStrict;
@@ -81,7 +88,7 @@ export class TestReport {
       if (nesting === 0 && name !== undefined) add(this.#totals, name, Number(count));
     });
     await (brief === undefined ? listAll(events) : brief.follow(events));
-    return !hasFailed && unfinished.size === 0;
+    return { hasPassed: !hasFailed && unfinished.size === 0, skips: [...skips] };
   }
 
   /** One line for each failure, with its cause, and one for each folder of logs that was kept. */

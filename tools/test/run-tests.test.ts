@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -145,8 +145,11 @@ test("a test that lacks a program is listed and skipped, and fails the run in CI
 test("a run with --minutes says what is left, and the next goes on there", () => {
   const piece = () => {
     const { status, output } = runTests("--long", "--minutes", "0.0001", "--jobs=1", "piece");
-    const left = [...output.matchAll(/^ {2}a\/src\/piece-(\d)\S*(.*)$/gm)];
-    return [status, ...left.map(([, number, note]) => `${number}${note}`)];
+    const left = [...output.matchAll(/^(not run|failed): a\/src\/piece-(\d)/gm)];
+    return [
+      status,
+      ...left.map(([, state, number]) => (state === "failed" ? `${number} (failed)` : number)),
+    ];
   };
   assert.deepEqual(piece(), [0, "2", "3"]);
   assert.deepEqual(piece(), [1, "3", "2 (failed)"]);
@@ -155,3 +158,77 @@ test("a run with --minutes says what is left, and the next goes on there", () =>
   assert.deepEqual(piece(), [0]);
   assert.deepEqual(piece(), [0, "2", "3"]);
 });
+
+test(
+  "the commit picks the turn, the run prints it, and --turn chooses another",
+  needs("git"),
+  () => {
+    writeTest("turn", PASSES.replace('"holds"', '"has turn " + process.env.TEST_TURN'));
+    const turnOf = (...args: string[]) => {
+      const { output } = runTests("turn", "--verbose", ...args);
+      const [, turn] = /^Samples take turn (\d+) of 10/m.exec(output) ?? [];
+      assert.match(output, new RegExp(`✔ has turn ${turn} `));
+      return Number(turn);
+    };
+    assert.equal(turnOf("--turn", "7"), 7);
+    const turns = new Set<number>();
+    while (turns.size < 2) {
+      const expected = (Number.parseInt(commit(), 16) % 10) + 1;
+      assert.equal(turnOf(), expected);
+      turns.add(expected);
+    }
+  },
+);
+
+test(
+  "a release runs each part at its scale, in pieces, and says what passed on which commit",
+  needs("git"),
+  () => {
+    const atScale = (scale: number) =>
+      PASSES.replace(
+        "{}",
+        `{ if (process.env.TEST_SCALE !== "${scale}") throw new Error("scale"); }`,
+      );
+    writeTest("rel-quick", atScale(1));
+    writeTest("rel-lacking", PASSES.replace("()", `${JSON.stringify(needs("no-such"))}, ()`));
+    writeTest("rel.proof", FAILS);
+    writeTest("rel-cited.long", atScale(1));
+    writeTest("rel-other.long", atScale(0.1));
+    write("docs/guarantees.md", "[real](../a/src/rel-cited.long.test.ts)");
+    const piece = (...args: string[]) => {
+      const { output, status } = runTests("--release", "--jobs=1", "src/rel", ...args);
+      const lines = output.slice(output.indexOf("\nfiles of")).replace(/ +/g, " ").split("\n");
+      return [status, ...lines.filter((line) => line !== "").slice(1, -1)];
+    };
+    const first = commit();
+    assert.deepEqual(piece("--minutes", "0.0001").slice(0, 3), [
+      0,
+      `test 1 0 0 1 1 ${first}`,
+      "proof 1 0 0 0 1",
+    ]);
+    assert.deepEqual(piece().slice(0, 3), [
+      1,
+      `test 1 1 0 1 0 ${first}`,
+      `proof 1 0 1 0 0 ${first}`,
+    ]);
+    writeTest("rel.proof", atScale(1));
+    const second = commit();
+    assert.deepEqual(piece(), [
+      0,
+      `test 1 1 0 1 0 ${first}`,
+      `proof 1 1 0 0 0 ${second}`,
+      `long, cited 1 1 0 0 0 ${first}`,
+      `long, others 0.1 1 0 0 0 ${first}`,
+      `skipped: a/src/rel-lacking.test.ts on ${first} (not installed: no-such)`,
+    ]);
+  },
+);
+
+/** Makes an empty commit in the project, and returns the start of its hash. */
+function commit(): string {
+  const git = (...args: string[]) => execFileSync("git", args, { cwd: project, encoding: "utf8" });
+  git("init", "--quiet");
+  const author = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
+  git(...author, "commit", "--quiet", "--allow-empty", "--no-gpg-sign", "--message", "test");
+  return git("rev-parse", "HEAD").slice(0, 8);
+}

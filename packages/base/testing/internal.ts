@@ -8,7 +8,7 @@ export {
   startEtcd,
 } from "./etcd-process.ts";
 export { installed, needs } from "./programs.ts";
-export { SCALE, sampled, scaled } from "./scale.ts";
+export { type Sampling, SCALE, sampled, scaled, TURNS } from "./scale.ts";
 export { startSlowGossip } from "./slow-gossip.ts";
 export { SteadyClock } from "./steady-clock.ts";
 export { steadyTime } from "./steady-time.ts";
