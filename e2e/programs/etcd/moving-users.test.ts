@@ -1,10 +1,13 @@
 /** Whoever etcd served is served by its copies, and whoever it refused is refused. `SEED` chooses the calls. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createConnection, createServer } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { test } from "node:test";
 import { createSeededRng } from "@caucus/base";
-import { eventually } from "@caucus/base/testing";
+import { eventually, portOf } from "@caucus/base/testing";
 import { scaled, startEtcd } from "@caucus/base/testing/internal";
 import { runCommand } from "@caucus/cli/internal";
 import { Etcd3 } from "etcd3";
@@ -36,8 +39,9 @@ const ROLES_OF_USERS = {
 const KEYS = ["a/1", "a/2", "a0", "b/1", "b/2", "c", "w/3", "w/69", "w/70"];
 const LEASES = ["1", "2", "3", "4"];
 const STEPS = scaled(1_000, 250);
-/** etcd's client gives a lease up after a whole TTL without an answer, and a busy machine starts a node slowly. */
-const TTL_SECONDS = 45;
+/** The guide has a way for each: behind a proxy, and at etcd's address if a node starts in a third of the TTL. */
+const SHORT_TTL_SECONDS = 10;
+const LONG_TTL_SECONDS = 45;
 
 function connect(
   stage: Stage,
@@ -140,7 +144,7 @@ async function compareRandomCalls(stage: Stage, addresses: readonly string[]): P
       connect(stage, address, "stranger", name),
     ),
   ]);
-  for (const address of addresses) await connect(stage, address, "root").delete().key("alive");
+  for (const address of addresses) await connect(stage, address, "root").delete().prefix("alive");
   const seed = Number(process.env["SEED"] ?? 1);
   const rng = createSeededRng(seed);
   const random = () => rng.next();
@@ -160,8 +164,46 @@ async function compareRandomCalls(stage: Stage, addresses: readonly string[]): P
   assert.ok(refusals > 0.2 * STEPS && refusals < 0.8 * STEPS, `${refusals} refusals`);
 }
 
+/** Passes each new connection on to what is its `target` then, as a load balancer for TCP does. */
+async function startProxy(stage: Stage, target: string) {
+  const server = createServer((client) => {
+    const { hostname, port } = new URL(`tcp://${proxy.target}`);
+    pipeline(client, createConnection(Number(port), hostname), client, () => client.destroy());
+  });
+  stage.defer(() => server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const proxy = { address: `127.0.0.1:${portOf(server)}`, target };
+  return proxy;
+}
+
+/** Grants a lease, which `etcdctl lease keep-alive` then holds, and attaches the key to it. */
+async function holdLease(stage: Stage, address: string, ttlSeconds: number, key: string) {
+  const client = connect(stage, address, "stranger", "app");
+  const { ID } = await client.leaseClient.leaseGrant({ TTL: ttlSeconds });
+  const holder = stage.start("etcdctl", [
+    `--endpoints=https://${address}`,
+    ...certificateFlags(stage.folder, "app", "cacert cert key"),
+    // This also limits the wait for the first renewal, but for no later one.
+    "--dial-timeout=20s",
+    ...["lease", "keep-alive", BigInt(ID).toString(16)],
+  ]);
+  const renewals = () => holder.printed().split(`keepalived with TTL(${ttlSeconds})`).length - 1;
+  const isRenewed = async (times: number): Promise<void> => {
+    const due = renewals() + times;
+    await eventually(
+      `${times} renewals of the lease of ${key}`,
+      () => renewals() >= due || holder.end !== undefined,
+      120_000,
+    );
+    assert.equal(holder.end, undefined, holder.printed());
+  };
+  await isRenewed(1);
+  await client.put(key).value("yes").lease(ID);
+  return { ID, isRenewed };
+}
+
 test(
-  "N182: clients with passwords, certificates and a lease go on, after --follow and from a snapshot",
+  "N182: clients with passwords, certificates and a lease of 10 s go on, after --follow and from a snapshot",
   withPrograms(["etcd", "etcdctl", "openssl"], async (stage) => {
     const { folder } = stage;
     const guard = await makeCertificates(folder, CERTIFICATES);
@@ -173,41 +215,40 @@ test(
     await hasSaid(command, /The copy is complete/);
     for (const [name, password] of Object.entries(PASSWORDS))
       await root.user(name).setPassword(password);
-    const flagsOf = (client: string) => [
-      `--endpoints=${url}`,
-      ...certificateFlags(folder, client, "cacert cert key"),
-    ];
-    const asApp = [...flagsOf("stranger"), `--user=app:${PASSWORDS.app}`];
-    const lease = (await shell(`etcdctl ${asApp.join(" ")} lease grant ${TTL_SECONDS}`)).split(
-      " ",
-    )[1] as string;
-    await shell(`etcdctl ${asApp.join(" ")} put alive yes --lease ${lease}`);
-    const holder = stage.start("etcdctl", [...flagsOf("app"), "lease", "keep-alive", lease]);
-    await shell(`etcdctl ${flagsOf("root").join(" ")} snapshot save ${folder}/snapshot.db`);
-
-    const printed = await finish(command);
-    assert.doesNotMatch(printed, /Not copied/);
-    await etcd[Symbol.asyncDispose]();
-    await using _followed = await startAsPrinted(printed, folder, etcd.address);
-    const renewals = () => holder.printed().split("keepalived").length;
-    const before = renewals();
-    await eventually("the copy renews the lease", () => renewals() > before, 2_000 * TTL_SECONDS);
-    assert.equal(await shell(`etcdctl ${asApp.join(" ")} get alive --print-value-only`), "yes\n");
-
+    const proxy = await startProxy(stage, etcd.address);
+    const short = await holdLease(stage, proxy.address, SHORT_TTL_SECONDS, "alive");
+    const long = await holdLease(stage, etcd.address, LONG_TTL_SECONDS, "alive/long");
+    const asRoot = certificateFlags(folder, "root", "cacert cert key").join(" ");
+    await shell(`etcdctl --endpoints=${url} ${asRoot} snapshot save ${folder}/snapshot.db`);
     const { out } = await runCommand([
       "import",
       `${folder}/snapshot.db`,
       "--data-dir",
       `${folder}/restored`,
     ]);
-    const restored = await freeAddress();
-    await using _restored = await startAsPrinted(out, folder, restored);
-    await eventually("the copy serves", () => connect(stage, restored, "app").get("a/1"));
-    await shell(
-      `etcdctl ${flagsOf("app").join(" ").replace(etcd.address, restored)} lease keep-alive --once ${lease}`,
+
+    const printed = await finish(command);
+    assert.doesNotMatch(printed, /Not copied/);
+    const followed = await freeAddress();
+    await using member = await startAsPrinted(printed, folder, followed);
+    await hasSaid(member, /listening on/);
+    proxy.target = followed;
+    await etcd[Symbol.asyncDispose]();
+    await using _restored = await startAsPrinted(out, folder, etcd.address);
+    // Renewals are a third of the TTL apart. One may still be etcd's, and four more span a whole TTL.
+    await Promise.all([short.isRenewed(5), long.isRenewed(1)]);
+    const app = connect(stage, followed, "stranger", "app");
+    await eventually("a renewal gives the lease its whole TTL again", async () => {
+      const { TTL } = await app.leaseClient.leaseTimeToLive({ ID: short.ID });
+      assert.ok(Number(TTL) >= SHORT_TTL_SECONDS - 2, `${TTL} s are left`);
+    });
+    assert.equal(await app.get("alive"), "yes");
+    await eventually("the restored copy has the other lease's key", async () =>
+      assert.equal(await connect(stage, etcd.address, "app").get("alive/long"), "yes"),
     );
+
     await using original = await startEtcd(folder, "https", guard);
-    await compareRandomCalls(stage, [original.address, etcd.address, restored]);
+    await compareRandomCalls(stage, [original.address, followed, etcd.address]);
   }),
 );
 
