@@ -1,13 +1,11 @@
-/** A client that stays with one API of one node, and notes each broken rule. It knows no disturbance. */
+/** A client that stays with one API of one node, and notes each broken rule. It causes no disturbance. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
 import { type Api, type Connection, PREFIX, TTL_SECONDS } from "./apis.ts";
-import { hadOutage, type Scene } from "./scene.ts";
+import { HELD_UP_MS_MAX, hadOutage, type Scene } from "./scene.ts";
 
 const PAUSE_MS = 400;
 const LOOPS = 5;
-/** For so long, a renewal or a local read may fail or wait. That is enough for a change of the leader. */
-const HELD_UP_MS_MAX = 5_000;
 
 export interface Post {
   readonly name: string;
@@ -85,20 +83,30 @@ export class Bystander {
 
   /** `promised` names a call that must go on, except in an outage. Others may fail or wait. */
   async #repeat(call: (succeededMs: number) => Promise<unknown>, promised?: string): Promise<void> {
+    const { burst, heldUpRounds = 0 } = this.#scene;
+    const calls = `${this.#post.name}: ${promised}`;
+    if (promised) burst.served.set(calls, 0);
     let gapBeganMs = this.#scene.clock.nowMs();
+    let gapBeganRounds = burst.rounds;
     for (let succeededMs = performance.now(); !this.#signal.aborted; await sleep(PAUSE_MS)) {
       const sinceMs = succeededMs;
+      const sentRounds = burst.rounds;
       const outcome = call(succeededMs).then(() => undefined, String);
       if (promised) this.#promisedCalls.set(promised, outcome);
       const failure = await outcome;
       const gapMs = this.#scene.clock.nowMs() - gapBeganMs;
+      const gapRounds = burst.rounds - gapBeganRounds;
       if (failure === undefined) {
         succeededMs = performance.now();
         gapBeganMs += gapMs;
+        gapBeganRounds = burst.rounds;
+        if (promised) burst.served.set(calls, sentRounds);
       }
       if (!promised || hadOutage(this.#scene, sinceMs)) continue;
       this.#scene.longestGapMs = Math.max(this.#scene.longestGapMs, gapMs);
-      if (gapMs > HELD_UP_MS_MAX)
+      this.#scene.longestGapRounds = Math.max(this.#scene.longestGapRounds, gapRounds);
+      const isBurstAsSlow = burst.untilMs >= sinceMs && gapRounds < heldUpRounds;
+      if (gapMs > HELD_UP_MS_MAX && !isBurstAsSlow)
         this.#note(`a ${promised} was held up: ${failure ?? "it was answered late"}`);
     }
   }

@@ -5,7 +5,7 @@ import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
 import { ask, clusterView, type Endpoint, type NodeProcess } from "@caucus/cli/testing";
 import { APIS, Connection } from "./apis.ts";
-import { hadOutage, type Scene } from "./scene.ts";
+import { HELD_UP_MS_MAX, hadOutage, type Scene } from "./scene.ts";
 
 const PATIENCE_MS = 120_000;
 /** As long as `caucus backup` waits for a deletion. That of a million keys can take minutes. */
@@ -134,6 +134,45 @@ async function listOld(
   await Promise.all(lists);
 }
 
+/**
+ * Lists many ranges at once. With `heldUpRounds`, each range is listed again as soon as it has arrived,
+ * until every bystander has been served in the midst of that. So no bystander can wait for the burst's end.
+ */
+async function listInBurst(scene: Scene, node: NodeProcess): Promise<void> {
+  const { burst, burstRanges, clock, heldUpRounds } = scene;
+  const beganMs = performance.now();
+  // Only calls after the first round count, because earlier ones may have been ahead of the lists.
+  const unserved = () => [...burst.served].filter(([, sentRounds]) => sentRounds < 1);
+  let firstRoundEndedMs = Number.POSITIVE_INFINITY;
+  let isRepeating = heldUpRounds !== undefined;
+  const judge = (): void => {
+    if (burst.rounds >= 1) firstRoundEndedMs = Math.min(firstRoundEndedMs, clock.nowMs());
+    // On a fast machine, those rounds could fit into one pause of a bystander.
+    const isOverdue =
+      burst.rounds >= 1 + (heldUpRounds ?? 0) && clock.nowMs() > firstRoundEndedMs + HELD_UP_MS_MAX;
+    isRepeating = unserved().length > 0 && !isOverdue;
+    if (isOverdue && !hadOutage(scene, beganMs))
+      for (const [calls] of unserved()) scene.violations.add(`${calls}s were starved by the burst`);
+  };
+  let listed = 0;
+  const listRange = async (at: number): Promise<void> => {
+    do {
+      await listOld(scene, node, `old/${10_000 + at}`);
+      burst.rounds = ++listed / burstRanges;
+      if (isRepeating) judge();
+    } while (isRepeating);
+  };
+  burst.untilMs = Number.POSITIVE_INFINITY;
+  const lists: Promise<void>[] = [];
+  // The bystanders share this event loop, which all handshakes in one turn would stop for seconds.
+  for (let at = 0; at < burstRanges; at++) {
+    lists.push(listRange(at));
+    await setImmediate();
+  }
+  await Promise.all(lists);
+  burst.untilMs = performance.now();
+}
+
 /** Clients of each API that read lists, and send a value, slowly until `ended`. Then each must finish. */
 async function crawl(scene: Scene, node: NodeProcess, ended: AbortSignal): Promise<void> {
   const { cluster, etcdPorts, token } = scene;
@@ -200,15 +239,7 @@ export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
     for (let count = 0; count < 50; count++) await Promise.all([compact(node), sleep(100)]);
   },
   backup: backUp,
-  async burst(scene, node) {
-    const lists: Promise<void>[] = [];
-    // The bystanders share this event loop, which all handshakes in one turn would stop for seconds.
-    for (let at = 0; at < scene.burstRanges; at++) {
-      lists.push(listOld(scene, node, `old/${10_000 + at}`));
-      await setImmediate();
-    }
-    await Promise.all(lists);
-  },
+  burst: listInBurst,
   async "long lists"(scene, node) {
     for (let left = 3; left > 0; left--) await listOld(scene, node, "old/");
   },

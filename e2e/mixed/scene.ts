@@ -7,6 +7,9 @@ import { ask, type Endpoint, RegistryCluster, SmallDisk } from "@caucus/cli/test
 import { KNOWN_STATE_LEVEL } from "@caucus/node";
 import { createSecret } from "@caucus/security";
 
+/** For so long, a renewal or a local read may fail or wait. That is enough for a change of the leader. */
+export const HELD_UP_MS_MAX = 5_000;
+
 const DISK_MIB = 72;
 /**
  * On a small machine, a burst leaves each process a sixth of a core, so that every hop of a call takes
@@ -25,6 +28,20 @@ export interface SetUp {
   readonly valueBytes: number;
   /** A burst lists so many ranges, each on three to five new connections. */
   readonly burstRanges: number;
+  /**
+   * Makes a burst its own clock, because a starved machine slows it down as much as the bystanders. It
+   * then repeats its ranges in rounds, and has held a call up only if it made so many rounds meanwhile.
+   * Without this, a burst has one round, and only time counts.
+   */
+  readonly heldUpRounds?: number;
+}
+
+export interface Burst {
+  /** How often it has listed all of its ranges, with fractions. */
+  rounds: number;
+  untilMs: number;
+  /** For each bystander's renewals and local reads: `rounds` when the last successful one was sent. */
+  readonly served: Map<string, number>;
 }
 
 /** A time in which the manual lets requests fail. Only at the nodes that it `breaks` may streams end. */
@@ -44,10 +61,13 @@ export interface Scene extends SetUp {
   /** Whether a deletion of those has begun. */
   isDeleting?: boolean;
   readonly outages: Outage[];
+  readonly burst: Burst;
   /** The clock for the gaps between calls. */
   readonly clock: SteadyClock;
   /** The longest time between two successes of a call that must go on, outside of outages. */
   longestGapMs: number;
+  /** The most rounds that a burst has made in such a gap. */
+  longestGapRounds: number;
   readonly violations: Set<string>;
   /** The keys that `backupFile` must have. */
   backedUp?: readonly string[];
@@ -84,8 +104,10 @@ export async function startScene(t: TestContext, setUp: SetUp): Promise<Scene> {
     acknowledged: [],
     oldKeys: [],
     outages: [],
+    burst: { rounds: 0, untilMs: Number.NEGATIVE_INFINITY, served: new Map() },
     clock,
     longestGapMs: 0,
+    longestGapRounds: 0,
     violations: new Set(),
     backupFile: `${cluster.members.secretFile}.backup`,
   };

@@ -5,8 +5,11 @@ import { whyNoDisks } from "@caucus/cli/testing";
 import { DISTURBANCES } from "./disturbances.ts";
 import { chooseDisturbances, runTrial } from "./trial.ts";
 
-/** The 300 TLS handshakes of a whole burst starve five processes on two cores. The long tests have it. */
-const SMALL_BURST = { burstRanges: 15 };
+/**
+ * The 300 TLS handshakes of a whole burst starve five processes on two cores, and a limit in seconds
+ * needs an idle machine. The long tests have both.
+ */
+const SMALL_BURST = { burstRanges: 15, heldUpRounds: 3 };
 
 /** Further disturbances are added to a seed, so that the combinations which have found faults stay. */
 const DRAWN = Object.keys(DISTURBANCES).slice(0, 10);

@@ -76,6 +76,10 @@ export async function runTrial(
     t.diagnostic(
       `the longest gap between renewals or local reads: ${Math.round(scene.longestGapMs)} ms`,
     );
+    if (scene.burst.rounds > 0)
+      t.diagnostic(
+        `the burst's rounds: ${scene.burst.rounds.toFixed(1)}, at most ${scene.longestGapRounds.toFixed(1)} in one gap`,
+      );
     assert.equal(scene.violations.size, 0, [...scene.violations].join("\n"));
     await checkHashes(scene);
     await checkCopies(scene);
