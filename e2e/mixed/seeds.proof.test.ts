@@ -1,4 +1,5 @@
-/** A few minutes of the mixed trial, with the same choices in every run. */
+/** A few minutes of the mixed trial. A seed makes the same choices in every run. */
+import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sampled } from "@caucus/base/testing/internal";
 import { whyNoDisks } from "@caucus/cli/testing";
@@ -15,10 +16,12 @@ const SMALL_BURST = { burstRanges: 15, heldUpRounds: 3 };
 const DRAWN = Object.keys(DISTURBANCES).slice(0, 10);
 const ADDED: Readonly<Record<number, readonly string[]>> = { 4: ["slow clients"], 8: ["revert"] };
 
-/** The first five have every disturbance but the burst, whose limit on delays needs an idle machine. */
-const SEEDS = [1, 4, 5, 6, 8, 2, 3, 7, 9, 10];
+/** No other seed has a burst, so this one is in every sample. */
+const BURST_SEED = 3;
+const OTHERS = [1, 2, 4, 5, 6, 7, 8, 9, 10];
+assert.ok(chooseDisturbances(BURST_SEED, DRAWN).includes("burst"), "no burst would run");
 
-for (const seed of sampled(SEEDS, 5)) {
+for (const seed of [BURST_SEED, ...sampled(OTHERS, 4)]) {
   const names = [...chooseDisturbances(seed, DRAWN), ...(ADDED[seed] ?? [])];
   const fillsDisks = names.includes("full disk");
   // Small values would take minutes to fill a disk. And a compaction of RocksDB sometimes uses up the
