@@ -52,19 +52,15 @@ export const REMOVALS: Readonly<Record<string, Removal>> = {
   followers_disk: mutated("readsAreFresh", "committed early before the follower's disk has it"),
   term_of_entry: mutated("commitsAgree", "committed early although the entry is of another term"),
 
-  // R52: the bound. The code computes it once for both of its uses, so they share a mutant.
-  bound_in_answer: mutated("readsAreFresh", "read ignores what is announced"),
-  bound_in_round: mutated("readsAreFresh", "read ignores what is announced"),
+  // R52: the bound.
+  bound_in_answer: mutated("readsAreFresh", "answer to a follower ignores what is announced"),
+  bound_in_round: mutated("readsAreFresh", "round ignores what is announced"),
   wait_for_bound: mutated(
     "readsAreCommitted",
     "announced index sent as a read index",
     "announced index taken for committed by a follower",
   ),
-  commit_caps_answer: {
-    kind: "unmutated",
-    violates: "readsAreCommitted",
-    reason: "The code has this condition in `answerReads`, but no mutant removes it.",
-  },
+  commit_caps_answer: mutated("readsAreCommitted", "round answers with an announced index"),
 
   // R13: the round, as in plain Raft.
   commit_before_round: mutated("readsAreFresh", "new leader reads before its first commit"),

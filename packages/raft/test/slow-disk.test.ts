@@ -52,6 +52,47 @@ test("R19: a leader whose disk hangs lets another one lead, and writes go on", (
   assert.equal(cluster.raft(next as number).view().term, term + 1);
 });
 
+/** Lets the leader's disk hang until another member leads, and returns how long that took. */
+function hangUntilHandOver(cluster: CoreCluster): number {
+  const leader = cluster.leaderLabel() as number;
+  const beganMs = cluster.nowMs;
+  cluster.node(leader).holdDisk = true;
+  while (cluster.leaderLabel() === leader) write(cluster, 10);
+  const tookMs = cluster.nowMs - beganMs;
+  cluster.node(leader).holdDisk = false;
+  cluster.flush(cluster.node(leader));
+  write(cluster, 100);
+  return Math.round(tookMs / cluster.config.diskTimeoutMs);
+}
+
+test("R56: where all disks stall, each hand-over doubles the threshold, up to four times, and it decays", () => {
+  const cluster = new CoreCluster({ voters: 3 });
+  cluster.elect();
+  for (const node of cluster.nodes.values()) node.holdDisk = true;
+  write(cluster, 700);
+  for (const node of cluster.nodes.values()) {
+    node.holdDisk = false;
+    cluster.flush(node);
+  }
+  write(cluster, 100);
+  const timeouts = Array.from({ length: 6 }, () => hangUntilHandOver(cluster));
+  assert.deepEqual([...timeouts.slice(0, 2), ...timeouts.slice(3)], [1, 2, 4, 4, 4]);
+  cluster.run(65_000);
+  assert.equal(hangUntilHandOver(cluster), 2);
+  cluster.run(125_000);
+  assert.equal(hangUntilHandOver(cluster), 1);
+});
+
+test("R56: hand-overs among healthy disks don't delay the first one for a disk", () => {
+  const cluster = new CoreCluster({ voters: 3 });
+  cluster.elect();
+  for (let count = 0; count < 3; count++) {
+    cluster.raft(cluster.leaderLabel() as number).transferLeadership(undefined);
+    write(cluster, 100);
+  }
+  assert.equal(hangUntilHandOver(cluster), 1);
+});
+
 test("R43: a disk that is busy with a long entry costs the leadership only after its time", () => {
   const cluster = new CoreCluster({ voters: 3 });
   const leader = cluster.elect();

@@ -41,6 +41,9 @@ export class Network {
   readonly #blocked: number[];
   readonly #flakiness: number[];
   readonly #distancesMs = new Map<number, number>();
+  readonly #throttled = new Set<number>();
+  /** How often all links were healed. */
+  #healings = 0;
   /** When the last packet on each link arrives. */
   readonly #lastArrivalMs: number[];
 
@@ -70,7 +73,10 @@ export class Network {
   block(from: number, to: number): () => void {
     const link = this.#link(from, to);
     this.#blocked[link] = (this.#blocked[link] as number) + 1;
+    const healings = this.#healings;
     return () => {
+      // After a healing, the link can only be blocked by others.
+      if (healings !== this.#healings) return;
       this.#blocked[link] = Math.max(0, (this.#blocked[link] as number) - 1);
     };
   }
@@ -111,8 +117,22 @@ export class Network {
     this.#distancesMs.set(machine, oneWayMs);
   }
 
+  /**
+   * Until the returned function is called, small messages reach this machine as ever, but entries don't, and a
+   * snapshot takes longer than its stream lasts.
+   */
+  throttle(machine: number): () => void {
+    this.#throttled.add(machine);
+    return () => void this.#throttled.delete(machine);
+  }
+
+  isThrottled(machine: number): boolean {
+    return this.#throttled.has(machine);
+  }
+
   /** Ends partitions and flaky links. */
   heal(): void {
+    this.#healings++;
     this.#blocked.fill(0);
     this.#flakiness.fill(0);
   }

@@ -50,6 +50,8 @@ export interface SnapshotRequest {
  * keep-alives had failed.
  */
 const STREAM_MS_MAX = 5000;
+/** What each step of a stream takes on top if its receiver is throttled, in ms. */
+const THROTTLED_MS = 2000;
 
 export class SnapshotStream {
   readonly #world: SnapshotWorld;
@@ -148,7 +150,8 @@ export class SnapshotStream {
       network.isBlocked(this.#sender.label, to.label) ||
       network.isBlocked(to.label, this.#sender.label) ||
       (this.#target !== undefined && !this.#target.isAlive);
-    scheduler.after(network.delayMs(), () => {
+    const throttledMs = to !== undefined && network.isThrottled(to.label) ? THROTTLED_MS : 0;
+    scheduler.after(network.delayMs() + throttledMs, () => {
       if (this.#isOver) return;
       if (isBroken() || this.#isStruck(options.snapshotBreakRate)) {
         counters.add("snapshot broken off");

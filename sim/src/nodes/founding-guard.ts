@@ -58,7 +58,7 @@ export class FoundingGuard {
     if (backup?.copiedMs === undefined || !this.maySpare(machine)) return false;
     const { copiedMs } = backup;
     const { acquaintances } = this.#world.suite;
-    const decisive = [...this.#voterSets(), backupVoters].filter((keys) => keys.includes(key));
+    const decisive = [...this.voterSets(), backupVoters].filter((keys) => keys.includes(key));
     return (
       decisive.length > 0 &&
       decisive.every((keys) => {
@@ -87,7 +87,7 @@ export class FoundingGuard {
     if (machines.some(({ stalledUntilMs }) => stalledUntilMs > scheduler.nowMs)) return false;
     const isMissed = (key: MemberKey): boolean =>
       machines.every(({ process }) => (process?.silenceOf(key) ?? LAST_WORDS_MS) >= LAST_WORDS_MS);
-    const missed = voters.filter((key) => !this.#isWhole(key) && isMissed(key));
+    const missed = voters.filter((key) => !this.isWhole(key) && isMissed(key));
     return missed.length * 2 >= voters.length;
   }
 
@@ -100,16 +100,16 @@ export class FoundingGuard {
 
   /** Whether a majority of directories stays intact in every configuration that may be in force. */
   #leavesMajorities(lost: MemberKey): boolean {
-    return this.#voterSets().every((keys) => this.#isMajorityWhole(keys, lost));
+    return this.voterSets().every((keys) => this.#isMajorityWhole(keys, lost));
   }
 
-  #voterSets(): readonly (readonly MemberKey[])[] {
+  voterSets(): readonly (readonly MemberKey[])[] {
     const configured = this.#configurations().flatMap(({ outgoing, voters }) => [voters, outgoing]);
     return [...configured, ...this.#promised(), ...this.#intended];
   }
 
   #isMajorityWhole(keys: readonly MemberKey[], lost: MemberKey | undefined): boolean {
-    const whole = keys.filter((key) => key !== lost && this.#isWhole(key));
+    const whole = keys.filter((key) => key !== lost && this.isWhole(key));
     return keys.length === 0 || whole.length * 2 > keys.length;
   }
 
@@ -135,7 +135,7 @@ export class FoundingGuard {
   }
 
   /** Whether this is the current directory of a machine that may come back. */
-  #isWhole(key: MemberKey): boolean {
+  isWhole(key: MemberKey): boolean {
     const machine = this.#world.machineOf(key);
     if (machine === undefined || machine.directory.copiedMs !== undefined) return false;
     return machine.state !== "gone" && machine.state !== "refused";

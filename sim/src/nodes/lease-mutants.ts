@@ -66,6 +66,10 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     ),
   ),
   mutant(
+    "lease runs out while reads stall",
+    node("leases/lease-time", "return clockMs - this.#pausedMs;", "return clockMs;"),
+  ),
+  mutant(
     "lease that no new leader gives its time",
     node("leases/lease-clock", "deadlineMs: nowMs + remainingMs,", "deadlineMs: nowMs,"),
   ),

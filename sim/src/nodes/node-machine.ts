@@ -3,7 +3,7 @@ import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import type { NodeOptions } from "@caucus/node";
 import type { Configuration, MemberKey, RaftDriver } from "@caucus/raft";
 import { Dice } from "../kernel/dice.ts";
-import type { DiskOptions } from "../kernel/disk.ts";
+import type { DiskOptions, SimulatedDisk } from "../kernel/disk.ts";
 import { MachineClock } from "../kernel/machine-clock.ts";
 import { type NodeHost, NodeProcess } from "./node-process.ts";
 import type { NodePlan } from "./nodes-options.ts";
@@ -60,6 +60,10 @@ export class NodeMachine implements NodeHost {
 
   get directory(): SimulatedDirectory {
     return this.#directory;
+  }
+
+  get disk(): SimulatedDisk {
+    return this.#directory.disk;
   }
 
   get key(): MemberKey {

@@ -101,7 +101,7 @@ export class NodeProcess implements NodePeer, DirectoryOwner {
     this.takesAnnouncements = machine.stateLevel === KNOWN_STATE_LEVEL;
     this.label = machine.label;
     const { directory } = machine;
-    const { storage, session } = directory.open(this);
+    const { storage, session } = directory.open(this, world.options.hasDiskSpace === true);
     this.#session = session;
     storage.stateStore.isBackedUp = () => world.scheduler.nowMs < this.appliesFromMs;
     const { cluster, memberKey, startCounter } = directory.identity;

@@ -36,6 +36,10 @@ const STUCK = "start this one with an empty data directory";
 const KEPT = "are saved in";
 
 export class NodesNemesis {
+  /** The labels of machines with a lasting fault, which are neither restarted nor repaired. */
+  readonly leftAlone: Set<number> = new Set();
+  /** Whether leadership is moved regularly, in the runs that do so. */
+  isTransferring = true;
   readonly #world: NodesCluster;
   readonly #dice: Dice;
   readonly #guard: FoundingGuard;
@@ -53,7 +57,7 @@ export class NodesNemesis {
   run(): void {
     for (const machine of this.#world.machines) {
       this.#world.scheduler.after(machine.plan.startMs, () => {
-        if (machine.state === "down") machine.start();
+        if (machine.state === "down" && !this.leftAlone.has(machine.label)) machine.start();
       });
     }
     for (const fault of this.#faults()) if (fault.intervalMs > 0) this.#repeat(fault);
@@ -61,10 +65,14 @@ export class NodesNemesis {
     this.#care();
   }
 
+  /** In the runs that change addresses, does so once more. */
+  moveAtLast(): void {
+    if (this.#world.options.faults.moveMs > 0) this.#moveAll();
+  }
+
   /** Heals everything. A node that can't recover any other way then gets an empty directory. */
   end(): void {
     this.#isOver = true;
-    if (this.#world.options.faults.moveMs > 0) this.#moveAll();
     const { gossipNetwork, machines, network, trace } = this.#world;
     trace.record("heal", 0, 0, 0, "everything");
     network.calm();
@@ -115,7 +123,7 @@ export class NodesNemesis {
     const { counters, machines, options, scheduler } = this.#world;
     scheduler.after(options.faults.transferMs, () => {
       for (const { process } of machines) {
-        if (process?.status.role !== "leader") continue;
+        if (process?.status.role !== "leader" || !this.isTransferring) continue;
         counters.add("leadership moved on");
         process.enter(() => {
           process.member.service.transferLeadership(undefined).catch(() => {});
@@ -300,7 +308,9 @@ export class NodesNemesis {
     this.#world.counters.add("hanging disk");
     const { disk } = machine.directory;
     disk.hang();
-    this.#world.scheduler.after(this.#dice.exponential(4_000), () => disk.resume());
+    this.#world.scheduler.after(this.#dice.exponential(4_000), () => {
+      if (!this.#isOver) disk.resume();
+    });
   }
 
   #cutOff(
@@ -334,7 +344,7 @@ export class NodesNemesis {
   #startLater(machine: NodeMachine, atLeastMs = 0): void {
     const delayMs = atLeastMs + this.#dice.exponential(DOWN_MS_MEAN);
     this.#world.scheduler.after(delayMs, () => {
-      if (machine.state === "down") machine.start();
+      if (machine.state === "down" && !this.leftAlone.has(machine.label)) machine.start();
     });
   }
 
@@ -345,7 +355,7 @@ export class NodesNemesis {
   #care(): void {
     const { machines, scheduler } = this.#world;
     for (const machine of machines) {
-      if (machine.plan.startMs > scheduler.nowMs) continue;
+      if (machine.plan.startMs > scheduler.nowMs || this.leftAlone.has(machine.label)) continue;
       if (!this.#isOver && !this.#dice.chance(0.2)) continue;
       this.#rejoin(machine);
       const isUseless = machine.state === "refused" || isRemoved(machine);

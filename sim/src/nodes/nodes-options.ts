@@ -101,6 +101,8 @@ export interface NodesSwarmOptions {
   readonly gossips: boolean;
   /** Whether gossip is sealed, members prove who they are, and leaders require authentication. */
   readonly isSecured: boolean;
+  /** Whether the members measure their disks, which a lasting fault can then fill. */
+  readonly hasDiskSpace?: boolean;
   readonly gossipIntervalMs: number;
   readonly network: NetworkOptions;
   readonly gossipNetwork: NetworkOptions;
@@ -153,6 +155,7 @@ export function drawNodesOptions(seed: number): NodesSwarmOptions {
     deadVoterAfterMs: dice.pick([4_000, 10_000]),
     gossips: !isByList || dice.chance(0.7),
     isSecured: new Dice(seed, "seal").chance(0.25),
+    hasDiskSpace: new Dice(seed, "disk space").chance(0.25),
     gossipIntervalMs: dice.pick([200, 500]),
     network: drawNetwork(dice, 0),
     gossipNetwork: drawNetwork(dice, dice.pick([0, 0.05])),

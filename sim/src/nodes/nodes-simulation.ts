@@ -1,7 +1,7 @@
 /**
  * One simulation of whole nodes under one seed. In the first phase, everything may go wrong and no
- * checker may object. Then everything heals, and the cluster must come to rest within {@link
- * NODES_LIVENESS_MS_MAX}. Members use promises, so each event is followed by a turn of the real
+ * checker may object. Then a majority heals, and must serve. Then everything heals, and the cluster must come to
+ * rest within {@link NODES_LIVENESS_MS_MAX}. Members use promises, so each event is followed by a turn of the real
  * event loop, in which the promises continue. Nothing in a run waits for real time.
  */
 import { setImmediate } from "node:timers/promises";
@@ -11,6 +11,9 @@ import { Dice } from "../kernel/dice.ts";
 import type { Scheduler } from "../kernel/scheduler.ts";
 import type { SimulationRequest, SimulationResult } from "../kernel/simulation-kind.ts";
 import { setThresholds, thresholdsOf } from "../kernel/thresholds.ts";
+import { tryDegradedMajority } from "../raft/lasting/degraded-majority.ts";
+import { tryFailedMinority } from "../raft/lasting/failed-minority.ts";
+import type { LastingWorld, Phase } from "../raft/lasting/lasting-world.ts";
 import type { NodesSuite } from "./checkers/nodes-suite.ts";
 import { createWorld } from "./create-world.ts";
 import { tryEarlyLease, tryRestoring, trySuperseded } from "./early-commit-trials.ts";
@@ -18,6 +21,7 @@ import { eventCounter } from "./event-counter.ts";
 import { facedCluster } from "./faced-cluster.ts";
 import { Fork } from "./fork.ts";
 import { FoundingGuard } from "./founding-guard.ts";
+import { LastingNodes } from "./lasting-nodes.ts";
 import { LeaseHolders } from "./lease-holders.ts";
 import { tryLease, tryTransfers } from "./lease-trial.ts";
 import { tryForeignKey, tryRewrites } from "./leased-key-trials.ts";
@@ -62,6 +66,7 @@ class NodesSimulation {
   readonly #watchedClusters: WatchedClusters;
   readonly #tokenHolders: TokenHolders;
   readonly #fork: Fork;
+  readonly #lasting: LastingNodes;
 
   constructor(request: SimulationRequest) {
     const { seed } = request;
@@ -78,6 +83,12 @@ class NodesSimulation {
     const disturb = (): void => this.#nemesis.disturb();
     this.#operator = new NodesOperator(this.#world, operatorDice, guard, disturb);
     this.#fork = new Fork(this.#world, guard);
+    this.#lasting = new LastingNodes({
+      world: this.#world,
+      guard,
+      nemesis: this.#nemesis,
+      limitMs: NODES_LIVENESS_MS_MAX,
+    });
     this.#clients = new NodesClients(this.#world, new Dice(seed, "clients"));
     this.#leaseHolders = new LeaseHolders(this.#world, new Dice(seed, "lease holders"));
     this.#sessionHolders = new SessionHolders(this.#world, new Dice(seed, "session holders"));
@@ -130,6 +141,7 @@ class NodesSimulation {
     if (this.#world.options.founding === "forked") this.#fork.run();
     const goesOn = (): boolean => this.#scheduler.steps < steps || this.#fork.isUnderWay;
     while (goesOn() && this.#suite.violation === undefined) await this.#step();
+    if (this.#suite.violation === undefined) await this.#healMajority();
     const healedMs = this.#scheduler.nowMs;
     if (this.#suite.violation === undefined) await this.#heal();
     return {
@@ -152,7 +164,7 @@ class NodesSimulation {
     this.#sessionHolders.look();
   }
 
-  async #heal(): Promise<void> {
+  async #healMajority(): Promise<void> {
     this.#fork.end();
     this.#nemesis.end();
     this.#operator.end();
@@ -161,6 +173,24 @@ class NodesSimulation {
     this.#sessionHolders.end();
     this.#tokenHolders.end();
     this.#watchedClusters.end();
+    await this.#runPhase(tryFailedMinority);
+  }
+
+  async #runPhase(phase: (world: LastingWorld) => Phase): Promise<void> {
+    this.#nemesis.isTransferring = false;
+    for (const waitMs of this.#lasting.run(phase)) {
+      let isOver = false;
+      this.#scheduler.after(waitMs, () => {
+        isOver = true;
+      });
+      while (!isOver && this.#suite.violation === undefined) await this.#step();
+      if (this.#suite.violation !== undefined) return;
+    }
+    this.#nemesis.isTransferring = true;
+  }
+
+  async #heal(): Promise<void> {
+    this.#nemesis.moveAtLast();
     const deadlineMs = this.#scheduler.nowMs + NODES_LIVENESS_MS_MAX;
     let nextCheckMs = this.#scheduler.nowMs;
     for (let missing: string | undefined = "nothing has happened yet"; missing !== undefined; ) {
@@ -181,6 +211,7 @@ class NodesSimulation {
     this.#judge();
     await this.#judgeTime();
     await this.#judgeLeases();
+    if (this.#suite.violation === undefined) await this.#runPhase(tryDegradedMajority);
   }
 
   async #judgeLeases(): Promise<void> {

@@ -1,6 +1,7 @@
 import { memoryOfDiscarded } from "@caucus/node/testing";
 import type { ClusterId, MemberKey } from "@caucus/raft";
 import {
+  type DiskReading,
   type IdentityStore,
   MemoryIdentityStore,
   newIdentity,
@@ -10,6 +11,24 @@ import {
 import type { Dice } from "../kernel/dice.ts";
 import { type DiskEnvironment, type DiskSession, SimulatedDisk } from "../kernel/disk.ts";
 import { createLogStore, createStateStore, type LogStoreOwner } from "../kernel/disk-ports.ts";
+
+const GIB = 2 ** 30;
+const ROOMY: DiskReading = {
+  state: "ok",
+  isNearlyFull: false,
+  lacks: "space",
+  sizeBytes: 100 * GIB,
+  free: { bytes: 90 * GIB, inodes: 1e6 },
+  reserveBytes: GIB / 4,
+  reserveTargetBytes: GIB / 4,
+};
+const EXHAUSTED: DiskReading = {
+  ...ROOMY,
+  state: "exhausted",
+  isNearlyFull: true,
+  free: { bytes: 0, inodes: 1e6 },
+  reserveBytes: 0,
+};
 
 /** The process that has opened a data directory. */
 export interface DirectoryOwner extends LogStoreOwner {
@@ -33,6 +52,7 @@ export class SimulatedDirectory {
   readonly #dice: Dice;
   /** Files meant for people, by name. They are kept when the data is removed. */
   readonly #files: Map<string, string>;
+  readonly #space = { reading: ROOMY, look: async (): Promise<void> => {}, reclaim(): void {} };
   #identity: StoredIdentity;
   /** The identity that is currently being written. */
   #next: StoredIdentity | undefined;
@@ -84,7 +104,12 @@ export class SimulatedDirectory {
     return this.#identity;
   }
 
-  open(owner: DirectoryOwner): OpenedDirectory {
+  /** Only the reading of the disk changes. No write fails. */
+  setFull(isFull: boolean): void {
+    this.#space.reading = isFull ? EXHAUSTED : ROOMY;
+  }
+
+  open(owner: DirectoryOwner, hasSpace: boolean): OpenedDirectory {
     const opening = this.disk.open();
     if (opening.kind === "refused") throw new Error(`refused by its fence: ${opening.message}`);
     this.#identity = { ...this.#identity, startCounter: this.#identity.startCounter + 1 };
@@ -94,6 +119,7 @@ export class SimulatedDirectory {
       identity: this.#openIdentity(session, owner),
       logStore: createLogStore(session, owner),
       stateStore: createStateStore(session),
+      space: hasSpace ? this.#space : undefined,
       keepFile: async (name, chunks) => {
         if (!this.#files.has(name)) this.#files.set(name, [...chunks].join(""));
         return name;

@@ -12,7 +12,7 @@ import {
 } from "@caucus/raft";
 import type { LocalPeer, NodeCallHandler, ReceiptBook } from "@caucus/rpc";
 import { SnapshotStream } from "../kernel/snapshot-stream.ts";
-import { decodeFrame, framesByPeer } from "../raft/frames.ts";
+import { decodeFrame, framesByPeer, hasNoEntries } from "../raft/frames.ts";
 import type { NodePeer, NodesWorld } from "./nodes-world.ts";
 import { VirtualCalls } from "./virtual-calls.ts";
 import { VirtualContacts } from "./virtual-contacts.ts";
@@ -32,7 +32,7 @@ export class VirtualRpc implements NodeRpc {
   readonly handler: NodeCallHandler;
   readonly #world: NodesWorld;
   readonly #process: NodePeer;
-  #driver: RaftDriver | undefined;
+  #peerHandler: PeerHandler | undefined;
   readonly #receipts: ReceiptBook;
   /** Set once the node belongs to a cluster. */
   streams: VirtualStreams | undefined;
@@ -65,11 +65,11 @@ export class VirtualRpc implements NodeRpc {
     };
   }
 
-  setPeerHandler(handler: PeerHandler | undefined): void {
+  setPeerHandler(handler: PeerHandler | undefined, driver?: PeerHandler): void {
     if (handler === undefined) return;
-    assert(handler instanceof RaftDriver, "a peer handler that is no driver");
-    this.#driver = handler;
-    this.#process.begun(handler);
+    assert(driver instanceof RaftDriver, "a peer handler without a driver");
+    this.#peerHandler = handler;
+    this.#process.begun(driver);
   }
 
   listen(): Promise<void> {
@@ -81,7 +81,7 @@ export class VirtualRpc implements NodeRpc {
 
   close(): Promise<void> {
     this.#process.listener = undefined;
-    this.#driver = undefined;
+    this.#peerHandler = undefined;
     return Promise.resolve();
   }
 
@@ -93,14 +93,16 @@ export class VirtualRpc implements NodeRpc {
     for (const [to, frame] of framesByPeer(messages)) this.#sendFrame(to, frame);
   }
 
-  #sendFrame(to: MemberKey, messages: readonly Message[]): void {
+  #sendFrame(to: MemberKey, all: readonly Message[]): void {
     const target = this.#world.machineAt(this.contacts?.addressOf(to) ?? "")?.process;
-    if (target !== undefined) this.streams?.send(target, to, messages);
+    if (target === undefined) return;
+    const messages = this.#world.network.isThrottled(target.label) ? all.filter(hasNoEntries) : all;
+    if (messages.length > 0) this.streams?.send(target, to, messages);
   }
 
   receive(sender: StreamEnd, header: FrameHeader, bytes: Uint8Array, rpcAddress: string): void {
-    const driver = this.#driver;
-    if (driver === undefined || this.streams?.receives(sender) !== true) return;
+    const handler = this.#peerHandler;
+    if (handler === undefined || this.streams?.receives(sender) !== true) return;
     this.contacts?.called(header.from, rpcAddress);
     const messages = decodeFrame(bytes, header);
     const { trace } = this.#world;
@@ -110,7 +112,7 @@ export class VirtualRpc implements NodeRpc {
     const { removed } = this.#process.status.configuration;
     if (!removed.includes(header.from)) this.#world.suite.counts(this.#process, sender);
     this.#process.heard(header.from, messages);
-    driver.receive(messages);
+    handler.receive(messages);
   }
 
   #sendSnapshot(

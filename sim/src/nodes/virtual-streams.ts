@@ -71,6 +71,8 @@ interface Incoming {
   readonly caller: StreamEnd;
   readonly disk: DiskInquiry;
   askedMs: number;
+  /** The number of the latest receipt. */
+  asked: number;
 }
 
 export class VirtualStreams {
@@ -171,7 +173,7 @@ export class VirtualStreams {
     const disk = new DiskInquiry(this.#receipts, key, startCounter, (number) =>
       mayHoldReceipt(calls, contacts?.configuredAddressOf(key), key, to, number),
     );
-    const stream: Incoming = { caller, disk, askedMs: 0 };
+    const stream: Incoming = { caller, disk, askedMs: 0, asked: 0 };
     this.#accepted.set(caller, stream);
     const isAlone = this.#world.scheduler.nowMs - this.#companyMs > COMPANY_MS;
     const isMember = contacts?.configuredAddressOf(key) !== undefined;
@@ -186,15 +188,20 @@ export class VirtualStreams {
   }
 
   #ask(stream: Incoming, isAnew: boolean): void {
-    const number = stream.disk.ask(isAnew);
-    if (number === undefined) {
-      // The question or the reply was lost, so the stream is broken.
-      if (this.#world.scheduler.nowMs - stream.askedMs > RECEIPT_EVERY_MS + STEP_MS_MAX) {
+    const { network, scheduler } = this.#world;
+    const fresh = stream.disk.ask(isAnew);
+    if (fresh === undefined) {
+      if (scheduler.nowMs - stream.askedMs <= RECEIPT_EVERY_MS + STEP_MS_MAX) return;
+      // A lost question or reply breaks the stream. A real one outlasts a disk that hangs, so on a calm network,
+      // where that is the usual cause, the question is repeated.
+      if (!network.isCalm) {
         this.#close(stream);
+        return;
       }
-      return;
     }
-    stream.askedMs = this.#world.scheduler.nowMs;
+    const number = fresh ?? stream.asked;
+    stream.asked = number;
+    stream.askedMs = scheduler.nowMs;
     const { table } = this.#receipts;
     this.#to(stream.caller, (streams) => streams.#given(this.#process, stream, number, table));
   }

@@ -31,9 +31,18 @@ const COMMITS: readonly Mutant[] = [
   ),
   mutant(
     "announced to a silent member",
-    announce("!isHeard(raft, progress) || hasStuck", "hasStuck"),
+    announce("!isHeard(raft, progress) || hasLagging", "hasLagging"),
   ),
-  mutant("announced beside a stuck follower", announce(" || hasStuckVoter(raft, leader))", ")")),
+  // This is the rule of 0.8.0, which sees no lag outside of the state `replicate`.
+  mutant(
+    "announced beside a follower that is far behind",
+    announce('progress.storedIndex() < overdueIndex || progress.kind === "snapshot"', "false"),
+    announce(
+      "nowMs - progress.lastContactMs >= config.electionTimeoutMs",
+      "!isHeard(raft, progress)",
+    ),
+  ),
+  mutant("announced beside a stuck follower", announce(" || hasLaggingVoter(raft, leader))", ")")),
   mutant(
     "committed early before the follower's disk has it",
     announce("follower.announcedIndex, log.durableIndex", "follower.announcedIndex, log.lastIndex"),
@@ -70,8 +79,23 @@ const READS: readonly Mutant[] = [
     announce("Math.max(log.commitIndex, leader.announcedIndex)", "log.commitIndex"),
   ),
   mutant(
+    "answer to a follower ignores what is announced",
+    leader(
+      "if (isConfirmedBy(raft, leader, to)) {",
+      "if (isConfirmedBy(raft, leader, to)) { const bound = log.commitIndex;",
+    ),
+  ),
+  mutant(
+    "round ignores what is announced",
+    leader("leader.reads.add(context, bound,", "leader.reads.add(context, log.commitIndex,"),
+  ),
+  mutant(
+    "round answers with an announced index",
+    leader("Math.min(read.bound, raft.log.commitIndex)", "read.bound"),
+  ),
+  mutant(
     "announced index sent as a read index",
-    leader("const isCommitted = index === log.commitIndex;", "const isCommitted = true;"),
+    leader("const isCommitted = bound === log.commitIndex;", "const isCommitted = true;"),
   ),
   mutant(
     "announced index taken for committed by a follower",
@@ -112,6 +136,10 @@ const READS: readonly Mutant[] = [
   mutant(
     "read waits for an announced entry whatever the followers report",
     announce("if (announcedIndex <= log.commitIndex)\n            continue;", "return false;"),
+  ),
+  mutant(
+    "stall of reads goes unnoticed",
+    raft("core/reads/read-stall", "leader.announcedIndex <= log.commitIndex", "true"),
   ),
 ];
 

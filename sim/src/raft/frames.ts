@@ -18,3 +18,8 @@ export function decodeFrame(bytes: Uint8Array, header: FrameHeader): readonly Me
   assert(frame.kind === "messages", "a frame that is addressed well is taken for another's");
   return frame.messages;
 }
+
+/** Whether the message is small enough for a throttled machine. */
+export function hasNoEntries(message: Message): boolean {
+  return message.kind !== "append" || message.entries.length === 0;
+}

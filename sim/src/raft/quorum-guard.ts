@@ -20,14 +20,14 @@ interface Candidate {
 }
 
 export class QuorumGuard {
-  readonly #isIntact: (key: MemberKey) => boolean;
+  readonly isIntact: (key: MemberKey) => boolean;
   readonly #counters: Counters<RaftCounterName>;
   #candidates: Candidate[] = [];
   #committed: Candidate | undefined;
   #committedIndex = 0;
 
   constructor(isIntact: (key: MemberKey) => boolean, counters: Counters<RaftCounterName>) {
-    this.#isIntact = isIntact;
+    this.isIntact = isIntact;
     this.#counters = counters;
   }
 
@@ -60,10 +60,16 @@ export class QuorumGuard {
 
   /** Whether the cluster survives if this disk never comes back. */
   mayLose(lost: MemberKey): boolean {
-    // Before the first commit, the configuration may be on one disk only.
-    if (this.#committed === undefined || this.#committedIndex < 2) return false;
+    const survives = (voters: readonly MemberKey[]): boolean =>
+      voters.length === 0 || this.#hasMajority(voters, lost);
+    return this.voterSets()?.every(survives) === true;
+  }
+
+  /** The voters of each configuration that counts. Undefined while the first may be on one disk only. */
+  voterSets(): readonly (readonly MemberKey[])[] | undefined {
+    if (this.#committed === undefined || this.#committedIndex < 2) return undefined;
     const all = [this.#committed, ...this.#candidates];
-    return all.every(({ configuration }) => this.#survives(configuration, lost));
+    return all.flatMap(({ configuration }) => [configuration.voters, configuration.outgoing]);
   }
 
   /** Whether a majority of these voters have intact disks. */
@@ -71,14 +77,8 @@ export class QuorumGuard {
     return this.#hasMajority(voters, undefined);
   }
 
-  #survives(configuration: Configuration, lost: MemberKey): boolean {
-    const { voters, outgoing } = configuration;
-    if (!this.#hasMajority(voters, lost)) return false;
-    return outgoing.length === 0 || this.#hasMajority(outgoing, lost);
-  }
-
   #hasMajority(voters: readonly MemberKey[], lost: MemberKey | undefined): boolean {
-    const intact = voters.filter((key) => key !== lost && this.#isIntact(key));
+    const intact = voters.filter((key) => key !== lost && this.isIntact(key));
     return intact.length * 2 > voters.length;
   }
 }

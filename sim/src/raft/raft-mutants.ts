@@ -201,16 +201,16 @@ const READS: readonly Mutant[] = [
     "new leader reads before its first commit",
     raft(
       "core/roles/leader",
-      "leader.reads.add(context, index, hasCommittedInTerm(raft, leader));",
-      "leader.reads.add(context, index, true);",
+      "leader.reads.add(context, bound, hasCommittedInTerm(raft, leader));",
+      "leader.reads.add(context, bound, true);",
     ),
   ),
   mutant(
     "stale read context accepted",
     raft(
       "core/reads/leader-reads",
-      "this.#waiting.push({ context, index: commitIndex, round: this.round + 1 });\n        }\n        else",
-      "this.#waiting.push({ context, index: commitIndex, round: this.round });\n        }\n        else",
+      "this.#waiting.push({ context, bound, round: this.round + 1 });\n        }\n        else",
+      "this.#waiting.push({ context, bound, round: this.round });\n        }\n        else",
     ),
   ),
   mutant(

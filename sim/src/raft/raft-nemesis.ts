@@ -21,6 +21,8 @@ const CARE_INTERVAL_MS = 30;
 const DOWN_MS_MEAN = 150;
 
 export class RaftNemesis {
+  /** The labels of machines with a lasting fault, which are not restarted. */
+  readonly leftAlone: Set<number> = new Set();
   readonly #world: RaftCluster;
   readonly #dice: Dice;
   readonly #operator: RaftOperator;
@@ -274,7 +276,7 @@ export class RaftNemesis {
     this.#world.scheduler.after(CARE_INTERVAL_MS, () => {
       for (const machine of this.#world.machines) {
         if (!this.#isOver) this.#lookAfter(machine);
-        else if (machine.state === "down") machine.start();
+        else if (machine.state === "down" && !this.leftAlone.has(machine.label)) machine.start();
       }
       this.#care();
     });

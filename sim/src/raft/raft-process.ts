@@ -40,7 +40,7 @@ import { SnapshotStream } from "../kernel/snapshot-stream.ts";
 import type { StateImage } from "../kernel/state-image.ts";
 import { withShortcuts } from "../kernel/store-shortcuts.ts";
 import type { ObservedNode } from "./checkers/raft-checker.ts";
-import { decodeFrame, framesByPeer } from "./frames.ts";
+import { decodeFrame, framesByPeer, hasNoEntries } from "./frames.ts";
 import { observeStateMachine } from "./observed-state-machine.ts";
 import { type ObservedStatus, observedStatus, traceStatus } from "./observed-status.ts";
 import type { RaftPeer, RaftWorld } from "./raft-world.ts";
@@ -273,8 +273,7 @@ export class RaftProcess implements ObservedNode, WatchableNode {
 
   #send(message: Message): void {
     this.#world.suite.sent(this, message);
-    const hasEntries = message.kind === "append" && message.entries.length > 0;
-    if (!hasEntries || message.to !== this.losesEntriesTo) this.#outgoing.push(message);
+    if (hasNoEntries(message) || message.to !== this.losesEntriesTo) this.#outgoing.push(message);
   }
 
   /** Ends an event: the checkers see what it changed, and its messages are sent. */
@@ -293,9 +292,11 @@ export class RaftProcess implements ObservedNode, WatchableNode {
     const messages = this.#outgoing;
     this.#outgoing = [];
     const { network, trace, cluster, options } = this.#world;
-    for (const [to, frame] of framesByPeer(messages)) {
+    for (const [to, all] of framesByPeer(messages)) {
       const target = this.#world.machineOf(to);
       if (target === undefined) continue;
+      const frame = network.isThrottled(target.label) ? all.filter(hasNoEntries) : all;
+      if (frame.length === 0) continue;
       if (trace.readable) trace.print("send", this.label, `to ${target.label}: ${describe(frame)}`);
       const header = { cluster, from: this.key, to };
       // Encodes the messages, as real processes do, or passes them on as objects, which is faster.

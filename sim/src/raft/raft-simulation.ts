@@ -1,8 +1,9 @@
 /**
  * One Raft simulation under one seed. In the first phase, everything may go wrong and no checker
- * may object. Then everything heals, and the cluster must come to rest within {@link
- * LIVENESS_MS_MAX}. Next, all processes stand still for a while, after which the same node must
- * still lead. Then the followers' disks hang, and reads must go on. Then the leader's disk hangs, and other nodes must take over and accept writes.
+ * may object. Then a majority heals, and must serve. Then everything heals, and the cluster must come to rest
+ * within {@link LIVENESS_MS_MAX}. Next, all processes stand still for a while, after which the same node must
+ * still lead. Then the followers store nothing, and reads must go on. Then the leader's disk hangs, and other
+ * nodes must take over and accept writes.
  * Then the whole history is checked. Finally, large deletions meet crashes and snapshots.
  */
 
@@ -32,6 +33,10 @@ import { type FullDiskTrial, tryFullDisks } from "./full-disk-trial.ts";
 import { HistoryClient } from "./history-client.ts";
 import { HistoryKeeper } from "./history-keeper.ts";
 import { LargeDeletionTrial } from "./large-deletion-trial.ts";
+import { tryDegradedMajority } from "./lasting/degraded-majority.ts";
+import { tryFailedMinority } from "./lasting/failed-minority.ts";
+import type { LastingWorld, Phase } from "./lasting/lasting-world.ts";
+import { lastingRaft } from "./lasting-raft.ts";
 import { LevelRise } from "./level-rise.ts";
 import { LockClient } from "./lock-client.ts";
 import { QuorumGuard } from "./quorum-guard.ts";
@@ -90,6 +95,7 @@ class RaftSimulation {
   readonly #operator: RaftOperator;
   readonly #nemesis: RaftNemesis;
   readonly #guard: QuorumGuard;
+  readonly #lasting: LastingWorld;
   readonly #clients: RaftClient[] = [];
   readonly #otherClients: (HistoryClient | LockClient)[] = [];
   readonly #watchers: Watcher[] = [];
@@ -140,6 +146,13 @@ class RaftSimulation {
     this.#nemesis = new RaftNemesis(this.#world, new Dice(seed, "nemesis"), this.#operator, guard);
     const targetedFaults = new TargetedFaults(this.#world, new Dice(seed, "ambush"), this.#nemesis);
     this.#guard = guard;
+    this.#lasting = lastingRaft({
+      world: this.#world,
+      guard,
+      nemesis: this.#nemesis,
+      operator: this.#operator,
+      limitMs: LIVENESS_MS_MAX,
+    });
     this.#suite.observe(guard.observer);
     this.#suite.observe(targetedFaults.observer);
     this.#suite.observe(strikeEarlyCommits(this.#world, new Dice(seed, "early"), this.#nemesis));
@@ -150,11 +163,13 @@ class RaftSimulation {
     while (this.#scheduler.steps < steps && this.#suite.violation === undefined) {
       this.#scheduler.step();
     }
+    if (this.#suite.violation === undefined) this.#healMajority();
     const healedMs = this.#scheduler.nowMs;
     if (this.#suite.violation === undefined) this.#heal();
     const restMs = this.#scheduler.nowMs - healedMs;
     if (this.#suite.violation === undefined) this.#pauseEverybody();
     if (this.#suite.violation === undefined) tryEarlyCommits(this.#trial());
+    if (this.#suite.violation === undefined) this.#degradeMajority();
     if (this.#suite.violation === undefined) this.#hangLeader();
     if (this.#suite.violation === undefined) tryFullDisks(this.#trial());
     if (this.#suite.violation === undefined) this.#judge();
@@ -263,11 +278,34 @@ class RaftSimulation {
     watcher.run();
   }
 
-  #heal(): void {
+  #healMajority(): void {
     this.#nemesis.end();
     for (const client of this.#otherClients) client.stop();
     for (const client of this.#clients) client.finish();
+    this.#runPhase(tryFailedMinority(this.#lasting));
+  }
+
+  #heal(): void {
+    for (const client of this.#clients) if (client.isFinished) client.writeAgain();
     this.#await(LIVENESS_MS_MAX, "healing", () => this.#unrest());
+  }
+
+  #degradeMajority(): void {
+    // Targeted faults slow the clock of a new leader even now, and the phase counts on its timeouts.
+    for (const { clock } of this.#world.machines) clock.setRate(1);
+    this.#runPhase(tryDegradedMajority(this.#lasting));
+    this.#await(LIVENESS_MS_MAX, "the last lasting fault ended", () => this.#unrest());
+  }
+
+  #runPhase(phase: Phase): void {
+    for (const waitMs of phase) {
+      let isOver = false;
+      this.#scheduler.after(waitMs, () => {
+        isOver = true;
+      });
+      while (!isOver && this.#suite.violation === undefined) this.#scheduler.step();
+      if (this.#suite.violation !== undefined) return;
+    }
   }
 
   /**

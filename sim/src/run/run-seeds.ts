@@ -70,12 +70,12 @@ function printCounts(
   counts: Readonly<Record<string, number>>,
   seeds: number,
 ): readonly string[] {
-  console.log(`\n${"happened".padEnd(28)} ${"count".padStart(10)} ${"floor".padStart(10)}`);
+  console.log(`\n${"happened".padEnd(42)} ${"count".padStart(10)} ${"floor".padStart(10)}`);
   const low = belowFloor(floors, counts, seeds);
   for (const [name, perHundred] of Object.entries(floors)) {
     const count = String(counts[name]).padStart(10);
     const floor = String(floorOf(perHundred, seeds)).padStart(10);
-    console.log(`${name.padEnd(28)} ${count} ${floor}${low.includes(name) ? "  BELOW" : ""}`);
+    console.log(`${name.padEnd(42)} ${count} ${floor}${low.includes(name) ? "  BELOW" : ""}`);
   }
   return low;
 }

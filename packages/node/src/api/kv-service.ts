@@ -309,6 +309,8 @@ export interface NodeStatus {
    * How long the local disk has been busy with its oldest pending write, in ms; 0 if there is none.
    */
   readonly diskWaitMs: number;
+  /** @internal R54: for how long this node has led without being able to confirm reads, in ms. */
+  readonly readStallMs?: number | undefined;
   readonly revision: number;
   readonly history: HistoryStatus;
   /** The state level in force. It determines what commands mean (docs/design/state.md). */

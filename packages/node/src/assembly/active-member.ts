@@ -1,6 +1,7 @@
 import type { TrafficQuery } from "../api/load-reports.ts";
 import type { MemberReport } from "../api/member-report.ts";
 import { LeaseKeeper } from "../leases/lease-keeper.ts";
+import { LeaseTime } from "../leases/lease-time.ts";
 import { Autopilot } from "../membership/autopilot/autopilot.ts";
 import type { AutopilotLimits } from "../membership/autopilot/autopilot-options.ts";
 import { AddressScout } from "../membership/join/address-scout.ts";
@@ -19,6 +20,7 @@ import { FirstCatchUp } from "../upkeep/first-catch-up.ts";
 import { HistoryComparison } from "../upkeep/history/history-comparison.ts";
 import { HistoryKeeper } from "../upkeep/history/history-keeper.ts";
 import { LeaderMonitor } from "../upkeep/leadership/leader-monitor.ts";
+import { ReadMonitor } from "../upkeep/leadership/read-monitor.ts";
 import type { MemberContext, MemberJob } from "../upkeep/member-job.ts";
 import { LevelKeeper } from "../upkeep/state-level/level-keeper.ts";
 import { TableMonitor } from "../upkeep/table-monitor.ts";
@@ -70,12 +72,14 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     },
     dateMs: () => clocks.dateMs(),
   });
+  const leaseTime = new LeaseTime();
   const leases = new LeaseKeeper({
     clock,
     state,
     view() {
       const { commitIndex, lastIndex, role, term } = raft.driver.view();
-      return { nowMs: raft.driver.clockMs(), commitIndex, lastIndex, role, term };
+      const nowMs = leaseTime.at(raft.driver.clockMs(), raft.driver.readStallsMs());
+      return { nowMs, commitIndex, lastIndex, role, term };
     },
     isApplyingLongEntry: () => raft.driver.isApplyingLongEntry(),
     stamps: () => disk.leader.stamp(time.stamps()),
@@ -128,6 +132,7 @@ function withJobs(
     new ClientAddressKeeper(context),
     new TableMonitor(context),
     leadership,
+    new ReadMonitor(context),
   ];
   return {
     ...context,

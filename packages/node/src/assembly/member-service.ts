@@ -195,6 +195,7 @@ function statusView(parts: MemberParts): StatusView {
     self,
     cluster: promises.cluster,
     raft: active?.raft.status(),
+    readStallMs: active?.raft.driver.readStall()?.durationMs,
     leader: active?.raft.leader(),
     reader: storage.stateStore,
     waitsFor: bootstrap.waitsFor,

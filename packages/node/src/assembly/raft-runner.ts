@@ -185,7 +185,7 @@ export class RaftRunner {
     this.#running = active;
     this.#tickSoon();
     const { driver } = active.raft;
-    rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, clock) : driver);
+    rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, clock) : driver, driver);
     if (shutdown.yielding !== undefined) this.#yield(active);
     for (const job of active.jobs) lifecycle.background(job.run());
   }

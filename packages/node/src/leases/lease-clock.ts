@@ -2,7 +2,7 @@
  * Decides on the leader when leases end. Each reign has a clock of its own, which begins with the
  * times that the state holds. Pure: `nowMs` is Raft's clock, on which no pause of this process
  * counts for much more than a heartbeat interval (R33), because a paused leader can't know who has renewed
- * a lease in the meantime.
+ * a lease in the meantime. Nor does a stall of reads count (`LeaseTime`).
  *
  * N80: a lease that was renewed within its time does not end, whoever leads.
  * N81: one that nobody renews ends, however often the leader changes.

@@ -25,6 +25,7 @@ export interface StatusView {
   readonly state: NodeStatus["state"];
   /** Undefined while the node belongs to no cluster. */
   readonly raft: RaftStatus | undefined;
+  readonly readStallMs?: number | undefined;
   readonly leader: Member | undefined;
   readonly reader: StateReader;
   /** Why the node belongs to no cluster yet. */
@@ -81,6 +82,7 @@ export function nodeStatus(view: StatusView): NodeStatus {
     configurationIndex: raft?.configurationIndex ?? 0,
     peers: raft === undefined ? [] : peersOf(raft, view),
     diskWaitMs: raft?.diskWaitMs ?? 0,
+    readStallMs: view.readStallMs,
     revision: currentRevision(view.reader),
     history: historyStatus(view.reader),
     stateLevel: readStateLevel(view.reader),

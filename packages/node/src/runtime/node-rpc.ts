@@ -61,7 +61,8 @@ export interface NodeRpc {
   /**
    * Messages from peers are refused until a handler is set, and again once it is set to undefined.
    */
-  setPeerHandler(handler: PeerHandler | undefined): void;
+  /** `driver` is what the handler passes messages on to. Only a simulation looks at it. */
+  setPeerHandler(handler: PeerHandler | undefined, driver?: PeerHandler): void;
   /** @throws CaucusError `unavailable`, which names the address and the `option` that changes it */
   listen(address: string, option: string): Promise<unknown>;
   /** Takes over a connection that began with the HTTP/2 preface. */

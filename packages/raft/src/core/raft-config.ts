@@ -18,7 +18,7 @@ export interface RaftConfig {
   /**
    * A disk counts as hanging once a single write has taken this long. The node then does not
    * campaign. If it leads, it hands over leadership, provided that the other members' disks are
-   * faster. Default `electionTimeoutMs`.
+   * faster; after hand-overs that did not help, it waits up to four times as long. Default `electionTimeoutMs`.
    */
   readonly diskTimeoutMs: number;
   /** Maximum number of entries in one append. Default 1,024. */

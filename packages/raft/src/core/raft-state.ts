@@ -17,6 +17,7 @@ import type { ConfirmedRead } from "./output.ts";
 import type { RaftConfig } from "./raft-config.ts";
 import { OwnReads } from "./reads/own-reads.ts";
 import { type FullDisks, NO_FULL_DISKS } from "./roles/full-disks.ts";
+import { HandOverBackoff } from "./roles/hand-over-backoff.ts";
 import { followerOf, type Role } from "./roles/role.ts";
 
 /**
@@ -56,6 +57,7 @@ export class RaftState {
   readonly log: RaftLog;
   readonly configurations: ConfigurationLog;
   readonly ownReads: OwnReads;
+  readonly handOverBackoff: HandOverBackoff;
   readonly lingerMs: number;
   readonly takesAnnouncements: (key: MemberKey) => boolean;
   readonly durability: Durability = new Durability();
@@ -79,6 +81,8 @@ export class RaftState {
   diskBusyUntilMs = 0;
   /** How often the election timer has expired since the last message from a leader. */
   electionTimeouts = 0;
+  /** R54: the sum of the stalls of reads, since the start of the process. */
+  readStallsMs = 0;
   /** A received snapshot that the next batch installs. */
   snapshotToInstall: SnapshotMeta | undefined;
 
@@ -103,6 +107,7 @@ export class RaftState {
     this.log = new RaftLog(start.reader, { ...start, appliedIndex: applied.index });
     this.configurations = loadConfigurations(this.log, applied);
     this.ownReads = new OwnReads(start.self, start.startCounter, start.config.readsMax);
+    this.handOverBackoff = new HandOverBackoff(start.config);
     this.lingerMs = start.lingerMs ?? 0;
     this.takesAnnouncements = start.takesAnnouncements ?? (() => false);
     this.resetElectionTimer();
@@ -190,6 +195,12 @@ export class RaftState {
   /** R20: whether the disk is too slow for this node to vote or to acknowledge entries in time. */
   isDiskHanging(): boolean {
     return this.diskWaitMs() >= this.config.diskTimeoutMs;
+  }
+
+  /** R56: call this when another leader hands over, to this member or to a third. */
+  noteHandOver(): void {
+    this.handOverBackoff.noteWrite(this.diskWaitMs(), this.nowMs);
+    this.handOverBackoff.noteHandOver(this.nowMs);
   }
 
   /**

@@ -57,6 +57,7 @@ function adoptTerm(raft: RaftState, message: Message): boolean {
     case "vote":
       // R11: a candidate that has merely lost touch with a live leader must not depose it.
       if (!message.transfer && raft.hasLiveLeader()) return false;
+      if (message.transfer && raft.role.kind !== "leader") raft.noteHandOver();
       becomeFollower(raft, message.term, undefined);
       return true;
     default:

@@ -18,6 +18,7 @@ export class DriverLog {
   /** The view at the last change. */
   #seen: RaftView | undefined;
   #isHanging = false;
+  #isLeaving = false;
   #nextMs: number = Number.NEGATIVE_INFINITY;
   #unlogged = 0;
 
@@ -35,6 +36,12 @@ export class DriverLog {
     }
     if (this.#isHanging && !isDiskHanging) this.#logger.info("the disk completes writes again");
     this.#isHanging = isDiskHanging;
+    const isLeaving = isDiskHanging && view.transferTarget !== undefined;
+    if (isLeaving && !this.#isLeaving) {
+      const waitedMs = Math.round(diskWaitMs);
+      this.#logger.warn("handing over leadership while the disk hangs", { term, waitedMs });
+    }
+    this.#isLeaving = isLeaving;
     const seen = this.#seen;
     const isAlike = role === seen?.role && term === seen.term && leader === seen.leader;
     if (isAlike && configuration.index === seen.configuration.index) return false;

@@ -17,6 +17,7 @@ import type { Message } from "../core/message.ts";
 import type { Output, PersistBatch } from "../core/output.ts";
 import { Raft } from "../core/raft.ts";
 import type { RaftView } from "../core/raft-view.ts";
+import type { ReadStall } from "../core/reads/read-stall.ts";
 import type { Appended } from "../core/requests.ts";
 import type { FullDisks } from "../core/roles/full-disks.ts";
 import { currentParts, type OldDriverParts } from "../deprecated.ts";
@@ -235,6 +236,16 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   /** @internal See {@link Raft.boundFor}. */
   boundFor(key: MemberKey, term: Term): LogIndex | undefined {
     return this.#isStopped ? undefined : this.#raft.boundFor(key, term);
+  }
+
+  /** @internal See {@link Raft.readStall}. */
+  readStall(): ReadStall | undefined {
+    return this.#raft.readStall();
+  }
+
+  /** @internal See {@link Raft.readStallsMs}. */
+  readStallsMs(): number {
+    return this.#raft.readStallsMs();
   }
 
   /**

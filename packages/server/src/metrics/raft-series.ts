@@ -63,6 +63,11 @@ export function declareRaftSeries(registry: Registry, status: () => NodeStatus):
     "How long the oldest pending write of this node's disk has taken so far.",
     () => status().diskWaitMs / 1_000,
   );
+  series.gauge(
+    "read_stall_seconds",
+    "How long this node has led without being able to confirm reads; 0 below an election timeout.",
+    () => (status().readStallMs ?? 0) / 1_000,
+  );
   declarePeerSeries(series, status);
 }
 

@@ -37,18 +37,27 @@ export function warningsOf(check: keyof typeof OF_CHECK): (node: SurveyedNode) =
       });
 }
 
+/** A leader stays ready with this warning, since no other node would serve better. */
+const READ_STALL = "the leader can't confirm reads";
+
 /** A member of 0.5.0 gives the bare reason. */
 const HAS_EXPIRED = /^(credential|jwt)_expired$| has expired(:|$)/;
 
 export function checkHealth({ metrics, readiness, view, whyNoMetrics }: SurveyedNode): Verdict[] {
   const advice = `see "caucus cluster explain", the node's log and docs/operating/troubleshooting.md`;
   const { ready, reasons } = readiness;
+  const stalls = reasons.filter((reason) => reason.startsWith(READ_STALL));
   const untold = reasons
+    .filter((reason) => !stalls.includes(reason))
     .filter((reason) => !Object.values(OF_CHECK).some((start) => reason.startsWith(start)))
     .filter((reason) => whyNoMetrics !== undefined || !TOLD_BY_METRICS.test(reason));
   const verdicts = ready
     ? [ok(`ready, as ${view.node.role}`), ...untold.map((reason) => warning(reason, advice))]
     : [problem(`not ready: ${reasons.join("; ")}`, advice)];
+  for (const stall of stalls)
+    verdicts.push(
+      problem(stall, "bring back the voter that has failed, or the one that is behind"),
+    );
   if (metrics.value("caucus_kv_differs") === 1) {
     verdicts.push(problem("its data is damaged, or differs from that of other members", advice));
   }

@@ -8,13 +8,9 @@ import type { ReadContext } from "../message.ts";
 
 export interface WaitingRead {
   readonly context: ReadContext;
-  readonly index: LogIndex;
+  /** R52: no member had committed more when the read arrived. This index itself may never be committed. */
+  readonly bound: LogIndex;
   readonly round: number;
-}
-
-export interface IndexedRead {
-  readonly context: ReadContext;
-  readonly index: LogIndex;
 }
 
 export class LeaderReads {
@@ -31,10 +27,10 @@ export class LeaderReads {
   }
 
   /** Queues a read. If too many are waiting, drops it: the requesting node will retry. */
-  add(context: ReadContext, commitIndex: LogIndex, hasCommittedInTerm: boolean): void {
+  add(context: ReadContext, bound: LogIndex, hasCommittedInTerm: boolean): void {
     if (this.#early.length + this.#waiting.length >= this.#readsMax) return;
     if (hasCommittedInTerm) {
-      this.#waiting.push({ context, index: commitIndex, round: this.round + 1 });
+      this.#waiting.push({ context, bound, round: this.round + 1 });
     } else {
       this.#early.push(context);
     }
@@ -42,11 +38,11 @@ export class LeaderReads {
 
   /**
    * Lets the early reads join the next round. Call this once the leader has
-   * committed an entry of its term.
+   * committed an entry of its term. Nothing was announced before, so the commit index is their bound.
    */
   releaseEarly(commitIndex: LogIndex): void {
     for (const context of this.#early) {
-      this.#waiting.push({ context, index: commitIndex, round: this.round + 1 });
+      this.#waiting.push({ context, bound: commitIndex, round: this.round + 1 });
     }
     this.#early = [];
   }
@@ -64,7 +60,7 @@ export class LeaderReads {
    * Removes and returns the reads up to `round`, as far as they are covered. Call this once a quorum has
    * replied in that round.
    */
-  confirm(round: number, isCovered: (read: WaitingRead) => boolean): readonly IndexedRead[] {
+  confirm(round: number, isCovered: (read: WaitingRead) => boolean): readonly WaitingRead[] {
     let count = 0;
     for (const read of this.#waiting) {
       if (read.round > round || !isCovered(read)) break;

@@ -34,7 +34,8 @@ export function announce(raft: RaftState, leader: LeaderRole): void {
     const index = Math.min(durableIndex, progress.nextIndex - 1);
     if (index <= Math.max(commitIndex, progress.announcedIndex)) continue;
     if (!isQuorumWith(raft, progress.key) || progress.kind !== "replicate") continue;
-    if (!isHeard(raft, progress) || hasStuckVoter(raft, leader)) continue;
+    if (!isHeard(raft, progress) || hasLaggingVoter(raft, leader)) continue;
+    if (progress.announcedIndex <= commitIndex) progress.coveredMs = raft.nowMs;
     progress.announcedIndex = index;
     leader.announcedIndex = Math.max(leader.announcedIndex, index);
     raft.send({ kind: "announce", from: raft.self, to: progress.key, term: raft.term, index });
@@ -46,14 +47,18 @@ function isHeard({ config, nowMs }: RaftState, progress: Progress): boolean {
 }
 
 /**
- * R53: whether a follower answers but stores nothing. Reads could rely on it alone, unless the other one
- * takes an announcement with it when it fails.
+ * R53: whether a follower may still answer, but could not commit a new entry soon. Reads could rely on it alone,
+ * unless the other one takes an announcement with it when it fails.
  */
-function hasStuckVoter(raft: RaftState, leader: LeaderRole): boolean {
+function hasLaggingVoter(raft: RaftState, leader: LeaderRole): boolean {
   const { config, fullDisks, nowMs, self } = raft;
+  const overdueIndex = leader.recentCommits.overdueIndex(nowMs);
   return raft.configuration().voters.some((key) => {
     const progress = leader.progress.get(key);
-    if (key === self || progress === undefined || !isHeard(raft, progress)) return false;
+    if (key === self || progress === undefined) return false;
+    // Without the other follower, this one would not keep the leader in office.
+    if (nowMs - progress.lastContactMs >= config.electionTimeoutMs) return false;
+    if (progress.storedIndex() < overdueIndex || progress.kind === "snapshot") return true;
     return fullDisks.members.has(key) || progress.unconfirmedMs(nowMs) >= config.diskTimeoutMs;
   });
 }
@@ -88,7 +93,7 @@ export function commitBoundOf({ log }: RaftState, leader: LeaderRole): LogIndex 
 
 /** R53: whether the leader's commit index covers all that any member had committed when the read arrived. */
 export function coversRead({ log }: RaftState, leader: LeaderRole, read: WaitingRead): boolean {
-  if (read.index <= log.commitIndex) return true;
+  if (read.bound <= log.commitIndex) return true;
   for (const { announcedIndex, reportedIndex, reportedRound } of leader.progress.values()) {
     if (announcedIndex <= log.commitIndex) continue;
     if (reportedRound < read.round || reportedIndex > log.commitIndex) return false;

@@ -46,6 +46,8 @@ export class Progress {
   /** R53: how much of that it has reported to be on its disk, and the latest read round in which it has. */
   reportedIndex: LogIndex = 0;
   reportedRound = 0;
+  /** R54: when the leader last knew that the member had committed no more than the leader. */
+  coveredMs = 0;
   /**
    * When the latest reply arrived or, before the first one, when this object was
    * created. For check-quorum.

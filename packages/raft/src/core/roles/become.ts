@@ -4,6 +4,7 @@ import type { MemberKey, Term } from "../identity.ts";
 import type { RaftState } from "../raft-state.ts";
 import { LeaderReads } from "../reads/leader-reads.ts";
 import { Pacing } from "../replication/pacing.ts";
+import { RecentCommits } from "../replication/recent-commits.ts";
 import { followerOf } from "./role.ts";
 
 /** Enters `term` (or stays in it) as a follower of `leader`, if one is known. */
@@ -39,16 +40,20 @@ export function becomeCandidate(raft: RaftState): void {
 export function becomeLeader(raft: RaftState): void {
   assert(raft.role.kind === "candidate", "only a candidate becomes leader");
   const termStart = raft.log.lastIndex + 1;
+  const { diskTimeoutMs, heartbeatIntervalMs } = raft.config;
   raft.role = {
     kind: "leader",
     progress: new Map(),
     termStart,
+    electedMs: raft.nowMs,
     pacing: new Pacing(raft.lingerMs, termStart),
     reads: new LeaderReads(raft.config.readsMax),
+    stallCountedMs: raft.nowMs,
+    recentCommits: new RecentCommits(termStart - 1, diskTimeoutMs, heartbeatIntervalMs / 2),
     announcedIndex: 0,
     unsettled: [],
     unsettledBytes: 0,
-    nextHeartbeatMs: raft.nowMs + raft.config.heartbeatIntervalMs,
+    nextHeartbeatMs: raft.nowMs + heartbeatIntervalMs,
     transfer: undefined,
   };
 }

@@ -44,7 +44,9 @@ function letsOthersGoFirst(raft: RaftState): boolean {
  * this node (thesis §3.10).
  */
 export function handleTimeoutNow(raft: RaftState, message: TimeoutNow): void {
-  if (raft.leader() === message.from && raft.isVoter()) campaign(raft, true);
+  if (raft.leader() !== message.from || !raft.isVoter()) return;
+  raft.noteHandOver();
+  campaign(raft, true);
 }
 
 function campaign(raft: RaftState, transfer: boolean): void {

@@ -3,6 +3,7 @@ import type { LeaderReads } from "../reads/leader-reads.ts";
 import type { Watermark } from "../replication/catch-up.ts";
 import type { Pacing } from "../replication/pacing.ts";
 import type { Progress } from "../replication/progress.ts";
+import type { RecentCommits } from "../replication/recent-commits.ts";
 
 /**
  * Each role has its own state, which is dropped when the node leaves the role. Only
@@ -72,7 +73,11 @@ export interface LeaderRole {
    * counting replicas (Raft §5.4.2).
    */
   readonly termStart: LogIndex;
+  readonly electedMs: number;
   readonly reads: LeaderReads;
+  /** Up to this time, stalls of reads are part of `readStallsMs`. */
+  stallCountedMs: number;
+  readonly recentCommits: RecentCommits;
   readonly pacing: Pacing;
   /** The highest index that any follower has been announced. */
   announcedIndex: LogIndex;

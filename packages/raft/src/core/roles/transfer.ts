@@ -113,7 +113,8 @@ export function leaveHangingDisk(raft: RaftState, leader: LeaderRole): void {
   // members can do without it.
   if (leader.transfer !== undefined || oldest?.committedMs === undefined) return;
   const othersTookMs = oldest.committedMs - oldest.beganMs;
-  const boundMs = Math.max(raft.config.diskTimeoutMs, othersTookMs * SLOWER_THAN_OTHERS);
+  const thresholdMs = raft.handOverBackoff.thresholdMs(raft.nowMs);
+  const boundMs = Math.max(thresholdMs, othersTookMs * SLOWER_THAN_OTHERS);
   if (raft.nowMs - oldest.beganMs < boundMs || !othersHaveQuorum(raft, leader)) return;
   const transferee = bestTransferee(raft, leader);
   if (transferee !== undefined) startTransfer(raft, leader, transferee, "step-down");

@@ -1,0 +1,59 @@
+import { chooseMinority, hasMajority, LastingFaults } from "./lasting-faults.ts";
+import { askAll, type LastingWorld, latestLeader, type Phase } from "./lasting-world.ts";
+
+const PROPERTY = "R55: A Majority Serves";
+
+/**
+ * R55: only a majority is healed, and every other machine has a fault for good. The majority must find a leader
+ * that stays, and each of its members must answer every kind of request. Call this as the other faults end.
+ */
+export function* tryFailedMinority(world: LastingWorld): Phase {
+  const { counters, machines } = world;
+  const minority = chooseMinority(world, machines) ?? [];
+  if (minority.length === 0) return;
+  const faults = new LastingFaults(world);
+  const leader = latestLeader(world);
+  for (const machine of minority) {
+    if (machine.key === leader?.key) counters.add("lasting fault at the leader");
+    // Only a process that runs can have another fault than death.
+    if (machine.state === "down") machine.start();
+    const fault = faults.drawFault();
+    counters.add(`lasting fault: ${fault}`);
+    faults.strike(machine, fault);
+  }
+  yield* serveSteadily(world, faults);
+  faults.repairAll();
+}
+
+function* serveSteadily(world: LastingWorld, faults: LastingFaults): Phase {
+  const { limitMs, machines, reads, scheduler, steadyMs, write } = world;
+  const isFaulty = (key: string): boolean => faults.faultOf(key) !== undefined;
+  const deadlineMs = scheduler.nowMs + limitMs;
+  let steadySinceMs = scheduler.nowMs;
+  while (scheduler.nowMs - steadySinceMs < steadyMs) {
+    const leader = latestLeader(world);
+    const { configuration, term } = leader?.status ?? {};
+    const voters = configuration?.voters ?? [];
+    // A change that began as the faults struck has made voters of the minority, so no majority is healed any more.
+    if (world.voterSets()?.some((keys) => !hasMajority(world, keys, isFaulty)))
+      return world.counters.add("majority lost to a change of voters");
+    const majority = machines.filter(
+      ({ key }) => voters.includes(key) && world.isIntact(key) && !isFaulty(key),
+    );
+    world.serveThrough?.(majority);
+    const failure = yield* askAll(world, { ...reads, write }, majority);
+    const next = latestLeader(world);
+    const hasStayed = leader !== undefined && next === leader && next.status.term === term;
+    if (failure === undefined && hasStayed) continue;
+    steadySinceMs = scheduler.nowMs;
+    if (scheduler.nowMs < deadlineMs) continue;
+    const faulty = machines.filter(({ key }) => isFaulty(key));
+    const named = faulty
+      .map(({ key, label }) => `node ${label}: ${faults.faultOf(key)}`)
+      .join(", ");
+    const what = failure ?? (next === undefined ? "nobody leads" : "the leader still changes");
+    world.suite.report(PROPERTY, `${limitMs} ms after lasting faults (${named}), ${what}`);
+    return;
+  }
+  world.counters.add("majority serves alone");
+}
