@@ -1,5 +1,5 @@
 /** Schemas of the routes that compact the history of the keys and say how much of it is kept. */
-import { answerOf, bodyOf } from "./body.ts";
+import { answerOf, bodyOf, withOptional } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { timeoutMsSchema, writeQuery } from "./kv.ts";
 import { answerOrProblem, problemResponses } from "./problem.ts";
@@ -25,13 +25,22 @@ const policy = {
 
 const history = {
   description: "The policy, and what there is now.",
-  ...answerOf({
-    ...policy,
-    revision: { type: "integer", description: "Latest revision." },
-    oldest_revision: { type: "integer", description: "Oldest revision that can be read." },
-    history_revisions: { type: "integer", description: "Number of revisions that are stored." },
-    history_bytes: { type: "integer", description: "Size of the stored history, in bytes." },
-  }),
+  ...withOptional(
+    {
+      fallback: {
+        type: "boolean",
+        description:
+          "Present and true while the default limits the age to an hour, because the history is larger than the free disk space of a majority.",
+      },
+    },
+    {
+      ...policy,
+      revision: { type: "integer", description: "Latest revision." },
+      oldest_revision: { type: "integer", description: "Oldest revision that can be read." },
+      history_revisions: { type: "integer", description: "Number of revisions that are stored." },
+      history_bytes: { type: "integer", description: "Size of the stored history, in bytes." },
+    },
+  ),
 } as const;
 
 export type HistoryBody = FromSchema<typeof history>;
@@ -47,7 +56,7 @@ export const setRetentionSchema = {
   tags: ["keys"],
   summary: "Change how much history is kept. Omitted fields keep their values.",
   description:
-    "The leader compacts what exceeds any of the limits, but never what was the latest revision within the last five minutes.",
+    "The leader compacts what exceeds any of the limits, but never what was the latest revision within the last five minutes. The first change also stores the defaults of the omitted fields, and the limits then hold however small the disks are.",
   querystring: writeQuery,
   body: bodyOf([], policy),
   response: { 200: history, ...problemResponses },

@@ -35,7 +35,13 @@ export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { type EventPlace, eventRows, eventsIn } from "./core/history/history.ts";
 export { historyAhead } from "./core/history/history-ahead.ts";
 export { nextChange } from "./core/history/next-change.ts";
-export { ETCD_RETENTION, oldestSafeRevision, retentionInForce } from "./core/history/retention.ts";
+export {
+  canRetentionFallBack,
+  ETCD_RETENTION,
+  oldestSafeRevision,
+  planCompactionOnDisks,
+  retentionInForce,
+} from "./core/history/retention.ts";
 export {
   type DatedRevision,
   readLastUndated,

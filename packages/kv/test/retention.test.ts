@@ -6,6 +6,7 @@ import { isSwept } from "../src/core/history/compaction.ts";
 import {
   DEFAULT_RETENTION,
   planCompaction,
+  planCompactionOnDisks,
   RETENTION_AGE_MIN_MS,
   readRetention,
 } from "../src/core/history/retention.ts";
@@ -112,4 +113,19 @@ test("K180: where a member serves etcd's API, age compacts nothing until an oper
   assert.equal(plan(), undefined);
   apply({ kind: "set-retention", ...DEFAULT_RETENTION, ageMaxMs: 30 * MINUTE_MS });
   assert.equal(plan(), 4);
+});
+
+test("N340, N341: on small disks, the default keeps exactly an hour, and a chosen policy all that it says", () => {
+  const state = new PendingState(new MapStateStore());
+  const apply = (command: Command, elapsedMs = 1): unknown =>
+    applyEnvelope(state, encodeEnvelope({ command, session: undefined, elapsedMs }));
+  for (const kind of ["report-state-level", "raise-state-level"] as const)
+    apply({ kind, level: 12, members: ["a"] });
+  apply({ kind: "set-client-address", member: "a", address: "a:2379" });
+  for (const minute of [10, 59, 60, 119])
+    apply({ kind: "put", key: Uint8Array.of(1), value: Uint8Array.of(1) }, minute * MINUTE_MS);
+  assert.equal(planCompactionOnDisks(state, 120 * MINUTE_MS, false), undefined);
+  assert.equal(planCompactionOnDisks(state, 120 * MINUTE_MS, true), 3);
+  apply({ kind: "set-retention", ...DEFAULT_RETENTION, ageMaxMs: 0 });
+  assert.equal(planCompactionOnDisks(state, 120 * MINUTE_MS, true), undefined);
 });

@@ -12,6 +12,7 @@ export {
   roleNameProblem,
 } from "@caucus/kv/internal";
 export { type CallerRights, may, rightsOf } from "./api/caller.ts";
+export { historyAdvice } from "./api/disk-words.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
 export { folderEnd, keyText } from "./api/load-folders.ts";
 export {

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import type { DiskReading, DiskSpace, DiskState } from "@caucus/storage";
+import { createSecret, NodeSecurity } from "@caucus/security";
+import type { DiskReading, DiskSpace, DiskState, StorageMeter } from "@caucus/storage";
 import {
   followersOf,
   get,
@@ -164,3 +165,74 @@ for (const stateLevel of [11, 12]) {
     });
   });
 }
+
+test("N340, N341: every member tells of the fallback, whoever leads, until a retention is chosen", async () => {
+  await withNodes(3, async (nodes) => {
+    const join = nodes.map((node) => node.address);
+    const start = (node: TestNode): Promise<void> => {
+      // The first member is in memory. Each of the others has room for 64 KiB of copies.
+      const space = node === nodes[0] ? undefined : spaceIn(() => "ok");
+      return node.start({ join }, Object.assign(node.disk.open(), { space }));
+    };
+    const allSay = (ageMaxMs: number): Promise<void> =>
+      eventually(`an age of ${ageMaxMs}`, async () => {
+        for (const { service } of nodes)
+          assert.equal((await service.history()).policy.ageMaxMs, ageMaxMs);
+      });
+    const [plentiful, small] = nodes;
+    const lead = ({ label }: TestNode): Promise<unknown> =>
+      eventually(`node ${label} leads`, () => plentiful.service.transferLeadership(label));
+    await Promise.all(nodes.map(start));
+    const address = { kind: "set-client-address", member: "a", address: "a:2379" } as const;
+    await eventually("etcd's API", () =>
+      small.service.write(address, { principal: { kind: "member" } }),
+    );
+    await lead(small);
+    await allSay(0);
+    for (let count = 0; count < 3; count++) await put(small, "a", "x".repeat(50_000));
+    await allSay(3_600_000);
+    await lead(plentiful);
+    await small.stop();
+    await start(small);
+    await allSay(3_600_000);
+    await small.service.write({ kind: "set-retention", revisionsMax: 9, ageMaxMs: 0, bytesMax: 0 });
+    assert.equal((await small.service.history()).policy.ageMaxMs, 0);
+  });
+});
+
+test("N340, N342: with a secret, a follower with room tells of the fallback, and names the history in a refusal", async () => {
+  await withNodes(3, async (nodes) => {
+    const [follower, leader] = nodes;
+    const [join, ring] = [nodes.map((node) => node.address), [createSecret()] as const];
+    let state: DiskState = "ok";
+    const meter: StorageMeter = {
+      counts: () => ({ groups: 0, syncs: 0, bytesWritten: 0, bytesWaiting: 0 }),
+      diskBytes: async () => 2 ** 22,
+      reusableBytes: () => 0,
+      observe() {},
+    };
+    for (const node of nodes) {
+      const space = spaceIn(() => (node === follower ? "ok" : state), 2 ** 40);
+      const security = await NodeSecurity.create({ ring });
+      await node.start({ join, security }, Object.assign(node.disk.open(), { meter, space }));
+    }
+    const address = { kind: "set-client-address", member: "a", address: "a:2379" } as const;
+    await eventually("etcd's API", () =>
+      leader.service.write(address, { principal: { kind: "member" } }),
+    );
+    await eventually("a transfer", () => leader.service.transferLeadership(leader.label));
+    const write = (bytes: number): Promise<unknown> =>
+      follower.service.write(
+        { kind: "put", key, value: new Uint8Array(bytes) },
+        { principal: { kind: "root" }, timeoutMs: 25_000 },
+      );
+    for (let count = 0; count < 3; count++) await write(2 ** 20);
+    state = "full";
+    await eventually(
+      "the fallback",
+      async () => (await follower.service.history()).isFallback === true,
+    );
+    const message = /the history takes 2 MiB: "caucus kv compact \d+"/;
+    await eventually("a refusal", () => assert.rejects(write(1), { ...REFUSED, message }));
+  });
+});

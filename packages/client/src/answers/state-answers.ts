@@ -212,6 +212,8 @@ export interface Retention {
   readonly historyRevisions: number;
   /** Size of the stored history, in bytes. */
   readonly historyBytes: number;
+  /** Present and true while the default limits the age to an hour, because the history is larger than the free disk space of a majority. */
+  readonly fallback: boolean | undefined;
 }
 export const readRetention: Read<Retention> = objectOf({
   revisionsMax: ["revisions_max", number],
@@ -221,6 +223,7 @@ export const readRetention: Read<Retention> = objectOf({
   oldestRevision: ["oldest_revision", number],
   historyRevisions: ["history_revisions", number],
   historyBytes: ["history_bytes", number],
+  fallback: ["fallback", optional(boolean)],
 });
 
 /** The changes of one revision. A large one comes in several of these. */

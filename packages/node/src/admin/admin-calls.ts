@@ -254,7 +254,7 @@ const FIELDS: {
       copyingBytesMax: optional(index),
       compactingBytesMax: optional(index),
     },
-    result: { mustFollow: flag, neededAfter: index },
+    result: { mustFollow: flag, neededAfter: index, isHistoryTooLarge: optional(flag) },
   },
   "compare-history": {
     request: {

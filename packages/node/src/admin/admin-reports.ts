@@ -11,7 +11,10 @@ export interface DigestRequest {
   readonly to?: string | undefined;
 }
 
-/** Members send this only while their disk is not `ok`, or so small that deletions could fill it. */
+/**
+ * Members send this while their disk is not `ok`, or so small that deletions could fill it. Others
+ * send it now and then where the default retention can fall back, for the sake of the answer.
+ */
 export interface DiskReport {
   readonly key: MemberKey;
   readonly state: DiskState;
@@ -26,6 +29,8 @@ export interface DiskOrders {
   readonly mustFollow: boolean;
   /** No member that follows needs the log up to here. */
   readonly neededAfter: LogIndex;
+  /** N340: whether the default retention has fallen back to an hour. Absent before 0.9.0. */
+  readonly isHistoryTooLarge?: boolean | undefined;
 }
 
 /** The revisions of one comparison. */

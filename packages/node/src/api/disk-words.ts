@@ -5,6 +5,39 @@ const MAKE_ROOM =
 
 export const PUTS_REFUSED: string = `writes that add data are refused, because the voters with room on their disks are no majority: ${MAKE_ROOM}`;
 
+/**
+ * The history counts as most of the data from this share of the database's files. No counter has the
+ * size of the keys, and the files also hold the Raft log and the engine's overhead.
+ */
+const HISTORY_SHARE = 1 / 4;
+const MIB: number = 2 ** 20;
+
+export interface HistorySizes {
+  readonly historyBytes: number;
+  readonly databaseBytes: number;
+  /** The latest revision. */
+  readonly revision: number;
+}
+
+/** N342: how to make room if the history is most of the data; otherwise undefined. */
+export function historyAdvice({
+  databaseBytes,
+  historyBytes,
+  revision,
+}: HistorySizes): string | undefined {
+  if (!(historyBytes >= Math.max(MIB, HISTORY_SHARE * databaseBytes))) return undefined;
+  return `the history takes ${Math.floor(historyBytes / MIB)} MiB: "caucus kv compact ${revision}" frees all of it, and "caucus kv retention" can limit it`;
+}
+
+/** Puts that advice into the message of a refusal, before any advice to delete keys. */
+export function withHistoryAdvice(message: string, sizes: HistorySizes): string {
+  const advice = historyAdvice(sizes);
+  if (advice === undefined) return message;
+  return message.endsWith(`: ${MAKE_ROOM}`)
+    ? `${message.slice(0, -`: ${MAKE_ROOM}`.length)}; ${advice}; otherwise ${MAKE_ROOM}`
+    : `${message}; ${advice}`;
+}
+
 export const PAUSED: string =
   "this node has stopped following the leader, because its disk is full; it catches up once there is room";
 

@@ -155,6 +155,8 @@ export interface HistoryReading extends HistoryStatus {
   readonly policy: RetentionPolicy;
   /** @internal Whether nobody has chosen a policy. */
   readonly isDefault?: boolean;
+  /** @internal Whether the default has fallen back to an hour, because disks are small. */
+  readonly isFallback?: boolean;
 }
 
 export interface WriteResult {

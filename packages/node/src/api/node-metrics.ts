@@ -50,6 +50,8 @@ export interface NodeCounts {
   /** Whether this node leads, and refuses writes that add data because disks are full. */
   readonly isRefusingPuts: boolean;
   readonly putsRefused: number;
+  /** @internal The limit of the history's size, if somebody has chosen the retention. */
+  readonly chosenHistoryBytes?: number | undefined;
 }
 
 /** Counters and timings of a node that takes part in Raft, ready to be published. */

@@ -4,6 +4,7 @@ import { readAppliedPosition } from "@caucus/kv";
 import { Renewals } from "../leases/renewals.ts";
 import type { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
 import type { ListViews } from "../replica/list-views.ts";
+import { historyAdviserOf } from "../requests/history-advice.ts";
 import { LongReads } from "../requests/long-reads.ts";
 import { REMOVED, ReadBarrier } from "../requests/read-barrier.ts";
 import { SessionWaits } from "../requests/session-waits.ts";
@@ -39,6 +40,8 @@ export function memberPartsOf(
     barrier: new ReadBarrier({ ...node, require: active }),
     longReads: new LongReads({ ...node, require: active }),
     sessionWaits: new SessionWaits(node),
+    isHistoryTooLarge: () => node.lifecycle.active?.disk.isHistoryTooLarge === true,
+    explainFullDisk: historyAdviserOf({ ...node, meter: node.storage.meter }),
     openView: () => ({ ...views.open(), readers: node.readers }),
     watch(request, sink) {
       checkWatch(request);

@@ -1,5 +1,5 @@
 import { currentRevision, readCounters } from "@caucus/kv";
-import { readConsulHead } from "@caucus/kv/internal";
+import { readConsulHead, retentionInForce } from "@caucus/kv/internal";
 import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
 import type { MemberReport } from "../api/member-report.ts";
 import type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "../api/node-metrics.ts";
@@ -42,6 +42,7 @@ export class NodeMeter implements NodeMetrics {
     const { lifecycle, rpc, storage } = this.#node;
     const { active } = lifecycle;
     const raft = active?.raft;
+    const retention = active && retentionInForce(active.state);
     return {
       watches: this.#watches.counts(),
       leases: active === undefined ? 0 : readCounters(active.state).leases.count,
@@ -55,6 +56,7 @@ export class NodeMeter implements NodeMetrics {
       disk: storage.space?.reading,
       isRefusingPuts: active?.disk.leader.isRefusing === true,
       putsRefused: active?.disk.leader.refusedCount ?? 0,
+      chosenHistoryBytes: retention?.isChosen ? retention.policy.bytesMax : undefined,
       connectionsSlowed: rpc.connectionsSlowed,
       storage: storage.meter?.counts(),
     };

@@ -3,6 +3,7 @@ import { CaucusError } from "@caucus/base";
 import type { KeyRange } from "@caucus/kv";
 import {
   currentRevision,
+  DEFAULT_RETENTION,
   getRecord,
   getRecordAt,
   listRecords,
@@ -13,7 +14,7 @@ import {
   revisionProblem,
   type StateReader,
 } from "@caucus/kv";
-import { keyProblem, retentionInForce } from "@caucus/kv/internal";
+import { canRetentionFallBack, keyProblem, retentionInForce } from "@caucus/kv/internal";
 import type {
   HistoryReading,
   HistoryStatus,
@@ -93,10 +94,15 @@ export function historyStatus(state: PointReader): HistoryStatus {
   return { oldestRevision: oldestRevision(counters), revisions, bytes };
 }
 
-export function readHistory(state: PointReader): HistoryReading {
+/** `isShortOfSpace`: whether the leader finds the history too large for the disks (N340). */
+export function readHistory(state: PointReader, isShortOfSpace = false): HistoryReading {
   const revision = currentRevision(state);
   const { isChosen, policy } = retentionInForce(state);
-  return { ...historyStatus(state), revision, policy, isDefault: !isChosen };
+  const reading = { ...historyStatus(state), revision, policy, isDefault: !isChosen };
+  // The leader's word may be older than the choice of a policy.
+  return isShortOfSpace && canRetentionFallBack(state)
+    ? { ...reading, policy: DEFAULT_RETENTION, isFallback: true }
+    : reading;
 }
 
 /** @throws CaucusError `compacted` or `future_revision` */

@@ -78,6 +78,8 @@ export interface StoreParts
   /** Resolves with the lease's time to live in ms; 0 if it does not exist. */
   readonly renew: (lease: bigint, deadlineMs: number) => Promise<number>;
   readonly remainingMs: (lease: bigint) => Promise<number>;
+  /** @internal See `DiskOrders`. */
+  readonly isHistoryTooLarge?: () => boolean;
 }
 
 const ALL_KEYS: KeyRange = { from: new Uint8Array(0), to: undefined };
@@ -176,7 +178,7 @@ export class Store implements KeyValues, Leases {
       required: [],
       needsNoQuorum: true,
       workClass: "ordinary",
-      query: () => readHistory(this.#parts.state),
+      query: () => readHistory(this.#parts.state, this.#parts.isHistoryTooLarge?.()),
     });
   }
 

@@ -54,6 +54,8 @@ export interface WriterParts extends Pick<NodeContext, "clock" | "deadlines" | "
     /** Names the nodes that keep the state level from rising. */
     readonly autopilot: { upgrade(): readonly string[] };
   };
+  /** @internal Adds to a `disk_full` error what fills the disks. Never rejects. */
+  readonly explainFullDisk?: (error: CaucusError) => Promise<CaucusError>;
 }
 
 /** Every member checks a write's permission again when it applies the entry, and may refuse with these. */
@@ -99,7 +101,11 @@ export function writerOf(parts: WriterParts, authorizer?: Authorizer): KeyValues
       const outcome = await new Promise<WriteOutcome>((done) =>
         member.writes.submit(request, done),
       );
-      if (outcome.kind === "failed") throw explained(outcome.error, command, member.autopilot);
+      if (outcome.kind === "failed") {
+        const { error } = outcome;
+        if (error.code === "disk_full") throw (await parts.explainFullDisk?.(error)) ?? error;
+        throw explained(error, command, member.autopilot);
+      }
 
       const { index, result, term } = outcome;
       context.logIndex = index;

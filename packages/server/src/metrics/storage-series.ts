@@ -73,6 +73,11 @@ export function declareKvCounts(registry: Registry, metrics: NodeMetrics): void 
     () => metrics.counts().consulSessions ?? 0,
   );
   series.gauge(
+    "chosen_history_bytes",
+    "Limit of the history's size in a chosen retention; 0 for no limit, and NaN for the default retention.",
+    () => metrics.counts().chosenHistoryBytes ?? Number.NaN,
+  );
+  series.gauge(
     "differs",
     "1 if the data of this node is not that of most members; 0 otherwise.",
     () => (metrics.counts().isDataSuspect ? 1 : 0),

@@ -10,6 +10,7 @@ import {
   type Verdict,
   warning,
 } from "./finding.ts";
+import { checkRetention } from "./history-checks.ts";
 import {
   checkCertificates,
   checkClients,
@@ -48,7 +49,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     throttles: checkThrottles(survey),
     clock: each(checkClock),
     fsync: each(checkFsync),
-    "disk-space": each(checkSpace),
+    "disk-space": [...each(checkSpace), ...each(checkRetention)],
     "open-files": each(checkOpenFiles),
     tables: checkTables(survey.nodes.map(({ metrics }) => metrics)),
     backup: [...checkBackup(survey), ...each(warningsOf("backup"))],

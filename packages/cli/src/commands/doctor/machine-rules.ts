@@ -28,11 +28,15 @@ export function judgeOpenFiles(needed: number, max: number): Verdict {
     : ok(text);
 }
 
-/** `state` is one of `caucus_disk_state`. Some file systems have no number of inodes. */
+/**
+ * `state` is one of `caucus_disk_state`. Some file systems have no number of inodes.
+ * `ofHistory` is the advice to give first, if the history is most of the data.
+ */
 export function judgeSpace(
   state: string,
   freeBytes: number,
   freeInodes: number = Infinity,
+  ofHistory?: string,
 ): Verdict {
   const inodes = Number.isFinite(freeInodes) ? ` and ${freeInodes} inodes` : "";
   const free = `${Math.floor(freeBytes / 2 ** 20)} MiB${inodes} are free`;
@@ -44,7 +48,8 @@ export function judgeSpace(
       "delete files on that file system; df -i counts them",
     );
   }
-  const advice = 'free or add disk space, or delete keys and run "caucus kv compact"';
+  const usual = 'free or add disk space, or delete keys and run "caucus kv compact"';
+  const advice = ofHistory === undefined ? usual : `${ofHistory}; otherwise ${usual}`;
   return state === "low"
     ? warning(`the disk is getting full: ${free}`, advice)
     : problem(`the disk is full: ${free}`, advice);

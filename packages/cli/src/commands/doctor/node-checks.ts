@@ -1,6 +1,7 @@
 /** What can be said about one running node. A check says nothing if the node lacks its metrics. */
 import { runtimeWarnings } from "@caucus/daemon/internal/machine";
 import { durationText, ok, problem, type Verdict, warning } from "./finding.ts";
+import { adviceOnHistory } from "./history-checks.ts";
 import { FASTER_DISK, judgeFsync, judgeOpenFiles, judgeSpace } from "./machine-rules.ts";
 import type { Survey, SurveyedNode } from "./survey.ts";
 
@@ -170,7 +171,8 @@ export function checkSpace({ metrics }: SurveyedNode): Verdict[] {
   const freeBytes = metrics.value("caucus_disk_free_bytes");
   // A node without a disk reports an infinite number.
   if (state === undefined || freeBytes === undefined || !Number.isFinite(freeBytes)) return [];
-  return [judgeSpace(state, freeBytes, metrics.value("caucus_disk_free_inodes"))];
+  const freeInodes = metrics.value("caucus_disk_free_inodes");
+  return [judgeSpace(state, freeBytes, freeInodes, adviceOnHistory(metrics))];
 }
 
 export function checkRuntime({ metrics: { nodejsVersion } }: SurveyedNode): Verdict[] {

@@ -141,12 +141,18 @@ const RETENTION_SCHEMA = {
 
 type RetentionFlags = FlagsOf<typeof RETENTION_SCHEMA>;
 
+const FALLEN_BACK =
+  "the default retention falls back to an hour, because the history has outgrown the free disk space of a majority; enlarge the disks, or choose limits";
+const ALL_CHOSEN =
+  'the other limits are now chosen too, and hold however small the disks are; "caucus doctor" tells whether they fit';
+
 export const RETENTION: CliCommand = defineChange({
   name: "kv retention",
   summary: "shows or changes how much history is kept",
   about: [
     "History beyond any of the limits is compacted, but the last five minutes are always kept.",
-    "By default, the age is limited to an hour, or not at all if a member serves etcd's API.",
+    "By default, the age is limited to an hour, or not at all if a member serves etcd's API. That default falls back to an hour while the history is larger than the free disk space of a majority.",
+    "Setting one limit also stores the defaults of the others. Stored limits never fall back.",
   ],
   schema: RETENTION_SCHEMA,
   isChange: setsLimit,
@@ -163,6 +169,8 @@ export const RETENTION: CliCommand = defineChange({
       ["age in ms", `${kept.ageMaxMs || "none"}`],
     ]);
     const lines = [table, `revisions ${kept.oldestRevision} to ${kept.revision} can be read`];
+    if (kept.fallback === true) lines.push(FALLEN_BACK);
+    if (setsLimit(flags) && ageMaxMs === undefined && kept.ageMaxMs === 0) lines.push(ALL_CHOSEN);
     if (!flags.json)
       for (const line of [
         await historyText(client),

@@ -52,11 +52,13 @@ export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): 
  * it. So a choice of that hour, or a change that should leave the age unlimited, needs a stored policy first.
  */
 function needsBaseline(
-  { isDefault, policy }: HistoryReading,
+  { isDefault, isFallback, policy }: HistoryReading,
   ageMaxMs: number | undefined,
 ): boolean {
   if (isDefault !== true) return false;
-  return ageMaxMs === undefined ? policy.ageMaxMs === 0 : ageMaxMs === DEFAULT_RETENTION.ageMaxMs;
+  if (ageMaxMs !== undefined) return ageMaxMs === DEFAULT_RETENTION.ageMaxMs;
+  // What is stored must not depend on how full the disks are at this moment.
+  return policy.ageMaxMs === 0 || isFallback === true;
 }
 
 function historyBody({ policy, ...history }: HistoryReading): HistoryBody {
@@ -68,5 +70,6 @@ function historyBody({ policy, ...history }: HistoryReading): HistoryBody {
     oldest_revision: history.oldestRevision,
     history_revisions: history.revisions,
     history_bytes: history.bytes,
+    ...(history.isFallback && { fallback: true }),
   };
 }

@@ -42,7 +42,7 @@ export function readRetention(reader: PointReader): RetentionPolicy {
  */
 export const ETCD_RETENTION: RetentionPolicy = { ...DEFAULT_RETENTION, ageMaxMs: 0 };
 
-/** The policy that the leader follows. `isChosen` is false for a default. @throws DecodeError */
+/** The policy where disks have room. `isChosen` is false for a default. @throws DecodeError */
 export function retentionInForce(reader: PointReader): {
   readonly policy: RetentionPolicy;
   readonly isChosen: boolean;
@@ -52,6 +52,11 @@ export function retentionInForce(reader: PointReader): {
     isChosen,
     policy: !isChosen && servesEtcd(reader) ? ETCD_RETENTION : readRetention(reader),
   };
+}
+
+/** N340: whether the policy is the default that gives way to `DEFAULT_RETENTION` on small disks. */
+export function canRetentionFallBack(reader: PointReader): boolean {
+  return retentionInForce(reader).policy === ETCD_RETENTION;
 }
 
 /** Revisions before this one are compacted, or the limits of size will soon take them. */
@@ -86,11 +91,21 @@ export function setRetention(state: PendingState, change: SetRetention): boolean
  * there is.
  */
 export function planCompaction(reader: StateReader, nowMs: number): number | undefined {
+  return planCompactionOnDisks(reader, nowMs, false);
+}
+
+/** N340: like {@link planCompaction}, but the default falls back if the history is too large for the disks. */
+export function planCompactionOnDisks(
+  reader: StateReader,
+  nowMs: number,
+  isTooLarge: boolean,
+): number | undefined {
   const { history, level, revision: latest } = readCounters(reader);
   if (level < STATE_LEVEL.history || !isSwept(history)) return undefined;
   const first = eventsFrom(reader, history.compactedRevision);
   if (first === undefined) return undefined;
-  const { policy } = retentionInForce(reader);
+  const isFallback = isTooLarge && canRetentionFallBack(reader);
+  const policy = isFallback ? DEFAULT_RETENTION : retentionInForce(reader).policy;
   const { revision } = first;
   const surplus = surplusRevisions(history, policy);
   const old = nowMs - RETENTION_AGE_MIN_MS;

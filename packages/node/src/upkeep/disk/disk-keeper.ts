@@ -1,5 +1,5 @@
 import { isSwept, readCounters } from "@caucus/kv";
-import { readSpaceUse } from "@caucus/kv/internal";
+import { canRetentionFallBack, readSpaceUse } from "@caucus/kv/internal";
 import { type DiskSpace, type DiskState, isShortOfRoom } from "@caucus/storage";
 import type { DiskOrders, DiskReport } from "../../admin/admin-reports.ts";
 import { askMember } from "../../admin/ask-member.ts";
@@ -11,6 +11,8 @@ import { LeaderDisks } from "./leader-disks.ts";
 
 const LOOK_EVERY_MS = 1_000;
 const LOOK_CLOSELY_EVERY_MS = 100;
+/** How often a member with plenty of room asks the leader whether the retention has fallen back, in ms. */
+const ASK_EVERY_MS = 5_000;
 const REPORT_LIMITS = { beginWithinMs: 1_000, timeoutMs: 1_000 };
 /** Pause after asking the engine for room, in ms. It doubles while nothing is being removed. */
 const RECLAIM_PAUSE_MS = 1_000;
@@ -39,6 +41,7 @@ export class DiskKeeper {
   #logged: DiskState = "ok";
   #wasPlentiful = true;
   #isReporting = false;
+  #askDueMs = -Infinity;
 
   constructor(parts: DiskKeeperParts) {
     this.#parts = parts;
@@ -50,6 +53,11 @@ export class DiskKeeper {
   get isPaused(): boolean {
     if (this.#state !== "exhausted" || this.#orders.mustFollow) return false;
     return this.#parts.raft.driver.view().role !== "leader";
+  }
+
+  /** N340: as the leader has last said, which may be this node. */
+  get isHistoryTooLarge(): boolean {
+    return this.#orders.isHistoryTooLarge === true;
   }
 
   get warning(): string | undefined {
@@ -102,11 +110,16 @@ export class DiskKeeper {
   }
 
   async #report(report: DiskReport): Promise<void> {
-    const { calls, raft } = this.#parts;
+    const { calls, clock, raft, state } = this.#parts;
     const route = raft.route();
     if (route.kind !== "other" || this.#isReporting) return;
     const isPlentiful = report.state === "ok" && report.copyingBytesMax === undefined;
-    if (isPlentiful && this.#wasPlentiful) return;
+    const nowMs = clock.monotonicMs();
+    if (isPlentiful && this.#wasPlentiful) {
+      if (nowMs < this.#askDueMs) return;
+      this.#askDueMs = nowMs + ASK_EVERY_MS;
+      if (!canRetentionFallBack(state)) return;
+    }
     this.#isReporting = true;
     this.#wasPlentiful = isPlentiful;
     // A leader of an older version does not know the call.

@@ -104,6 +104,25 @@ export function limitsOfCluster(disks: ClusterDisks, own: SpaceLimits): SpaceLim
   };
 }
 
+/** A voter that has been silent for longer than a restart takes, in ms, helps no quorum with its disk. */
+const GONE_AFTER_MS = 300_000;
+
+/**
+ * N340: the space that each disk of some quorum has free, apart from its reserve. Infinity if that is
+ * plenty, or not known. `spentBytes` is the sum to which the reports have added their space.
+ */
+export function freeBytesOfQuorum(disks: ClusterDisks, spentBytes: number): number {
+  // A leader that was cut off or frozen must not take everybody's silence for a lack of space.
+  const goneMs = hasQuorum(disks, () => true) ? GONE_AFTER_MS : Infinity;
+  return quorumValue(disks.configuration, (key) => {
+    const member = disks.members.find((one) => one.key === key);
+    if (member === undefined) return Infinity;
+    // What is free on a full disk takes no puts.
+    if (isShortOfRoom(member.state) || member.lastContactMs > goneMs) return 0;
+    return Math.max(0, (member.copyingBytesMax ?? Infinity) - spentBytes);
+  });
+}
+
 function hasQuorum(
   { configuration, members, reachableMs }: ClusterDisks,
   counts: (state: DiskState) => boolean,

@@ -18,6 +18,7 @@ import {
   ordersFor,
   type SpaceLimits,
 } from "./disk-rules.ts";
+import { HistoryFallback } from "./history-fallback.ts";
 
 /** A member that has not reported for so long, in ms, has room again or is gone. */
 const REPORT_LIFE_MS = 5_000;
@@ -43,6 +44,7 @@ export class LeaderDisks {
   readonly #parts: LeaderDisksParts;
   /** Only of members. Includes this node's own. */
   readonly #reports = new Map<MemberKey, DiskReport & { atMs: number }>();
+  readonly #fallback: HistoryFallback;
   #refusal: WriteRefusal | undefined;
   #refusingFrom: LogIndex = Infinity;
   #followedMs: number;
@@ -52,6 +54,7 @@ export class LeaderDisks {
 
   constructor(parts: LeaderDisksParts) {
     this.#parts = parts;
+    this.#fallback = new HistoryFallback(parts);
     this.#followedMs = parts.clock.monotonicMs();
   }
 
@@ -93,7 +96,10 @@ export class LeaderDisks {
     const disks = this.#disks();
     this.#decide(disks, atMs);
     this.limits = limitsOfCluster(disks, this.#reports.get(self.key) ?? {});
-    return ordersFor(disks, key, this.#refusingFrom);
+    if (raft.driver.view().role !== "leader") this.#fallback.forget();
+    else if (key === self.key) this.#fallback.look(disks, atMs);
+    const orders = ordersFor(disks, key, this.#refusingFrom);
+    return { ...orders, isHistoryTooLarge: this.#fallback.isInForce };
   }
 
   /** Call this regularly while this node leads, once Raft knows which disks are full. */

@@ -1,4 +1,5 @@
-import { type Command, isSwept, planCompaction, readCounters, STATE_LEVEL } from "@caucus/kv";
+import { type Command, isSwept, readCounters, STATE_LEVEL } from "@caucus/kv";
+import { planCompactionOnDisks } from "@caucus/kv/internal";
 import { type MemberContext, submitAsMember } from "../member-job.ts";
 import { LockDelayClock } from "../time/lock-delay-clock.ts";
 
@@ -15,7 +16,7 @@ const SWEEPS_MAX = 16;
 export type HistoryKeeperParts = Pick<
   MemberContext,
   "clock" | "logger" | "raft" | "rest" | "signal" | "sleep" | "state" | "time" | "writes"
->;
+> & { readonly disk?: { readonly isHistoryTooLarge: boolean } };
 
 /**
  * N90: while this node leads, compacts the history as the retention policy demands, and removes what
@@ -49,13 +50,13 @@ export class HistoryKeeper {
   }
 
   #next(): Command | undefined {
-    const { raft, state, time } = this.#parts;
+    const { disk, raft, state, time } = this.#parts;
     if (raft.driver.view().role !== "leader") return undefined;
     const { history, level } = readCounters(state);
     if (level < STATE_LEVEL.history) return undefined;
     if (!isSwept(history)) return { kind: "sweep-history" };
     const { elapsedMs } = time.stamps();
-    const revision = planCompaction(state, elapsedMs);
+    const revision = planCompactionOnDisks(state, elapsedMs, disk?.isHistoryTooLarge === true);
     if (revision !== undefined) return { kind: "compact", revision };
     // With nothing to sweep, this entry only records the time.
     return this.#delays.needsEntry(state, elapsedMs) ? { kind: "sweep-history" } : undefined;
