@@ -288,6 +288,13 @@ const RIVALS: readonly Mutant[] = [
   ),
 ];
 
+const LASTING: readonly Mutant[] = [
+  mutant(
+    "hung leader keeps a majority apart",
+    node("upkeep/leadership/hung-leader", "raft.driver.stepDown();", ""),
+  ),
+];
+
 export const NODES_MUTANTS: readonly Mutant[] = [
   ...TIME_MUTANTS,
   ...LEASE_MUTANTS,
@@ -301,6 +308,7 @@ export const NODES_MUTANTS: readonly Mutant[] = [
   ...WORDS,
   ...OPERATORS,
   ...LEVELS,
+  ...LASTING,
   ...COPIES,
   ...WRITES,
   ...ADDRESSES,

@@ -19,6 +19,7 @@ import { DiskKeeper } from "../upkeep/disk/disk-keeper.ts";
 import { FirstCatchUp } from "../upkeep/first-catch-up.ts";
 import { HistoryComparison } from "../upkeep/history/history-comparison.ts";
 import { HistoryKeeper } from "../upkeep/history/history-keeper.ts";
+import { HungLeader } from "../upkeep/leadership/hung-leader.ts";
 import { LeaderMonitor } from "../upkeep/leadership/leader-monitor.ts";
 import { ReadMonitor } from "../upkeep/leadership/read-monitor.ts";
 import type { MemberContext, MemberJob } from "../upkeep/member-job.ts";
@@ -133,6 +134,7 @@ function withJobs(
     new TableMonitor(context),
     leadership,
     new ReadMonitor(context),
+    new HungLeader(context),
   ];
   return {
     ...context,

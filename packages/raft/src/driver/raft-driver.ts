@@ -303,6 +303,14 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     }
   }
 
+  /** @internal See {@link Raft.stepDown}. */
+  stepDown(): void {
+    if (this.#isStopped) return;
+    this.#endRest();
+    this.#raft.stepDown();
+    this.#turns.soon();
+  }
+
   /**
    * Compacts the log up to `upTo`, but not beyond the durable state. Returns the compacted index.
    */

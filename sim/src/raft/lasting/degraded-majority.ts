@@ -14,7 +14,7 @@ const PROPERTY = "R53: Reads Need No Disk Of A Follower";
  * Each fault begins at some time within one of these spans, in election timeouts. So they come in every order, close
  * together and far apart.
  */
-const STRIKES_TIMEOUTS: readonly number[] = [1.5, 5, 5];
+const STRIKES_TIMEOUTS: readonly number[] = [0.2, 1.5, 5, 5];
 /** Often enough that one write is announced to a follower which has just failed, in election timeouts. */
 const WRITE_EVERY_TIMEOUTS = 0.15;
 

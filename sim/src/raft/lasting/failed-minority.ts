@@ -1,5 +1,11 @@
 import { chooseMinority, hasMajority, LastingFaults } from "./lasting-faults.ts";
-import { askAll, type LastingWorld, latestLeader, type Phase } from "./lasting-world.ts";
+import {
+  askAll,
+  type LastingMachine,
+  type LastingWorld,
+  latestLeader,
+  type Phase,
+} from "./lasting-world.ts";
 
 const PROPERTY = "R55: A Majority Serves";
 
@@ -9,20 +15,30 @@ const PROPERTY = "R55: A Majority Serves";
  */
 export function* tryFailedMinority(world: LastingWorld): Phase {
   const { counters, machines } = world;
-  const minority = chooseMinority(world, machines) ?? [];
+  const leader = latestLeader(world);
+  const minority = chooseMinority(world, machines, leader?.key) ?? [];
   if (minority.length === 0) return;
   const faults = new LastingFaults(world);
-  const leader = latestLeader(world);
   for (const machine of minority) {
     if (machine.key === leader?.key) counters.add("lasting fault at the leader");
     // Only a process that runs can have another fault than death.
     if (machine.state === "down") machine.start();
-    const fault = faults.drawFault();
+    // N334: a leader is at its most stubborn when its disk hangs while the others reconnect.
+    const isStubborn = machine.key === leader?.key && world.dice.chance(0.3);
+    const fault = isStubborn ? "hung" : faults.drawFault();
     counters.add(`lasting fault: ${fault}`);
     faults.strike(machine, fault);
+    if (isStubborn) restartOne(world, minority);
   }
   yield* serveSteadily(world, faults);
   faults.repairAll();
+}
+
+function restartOne({ dice, machines }: LastingWorld, minority: readonly LastingMachine[]): void {
+  const running = machines.filter((each) => each.state === "up" && !minority.includes(each));
+  const [machine] = dice.sample(running, 1);
+  machine?.crash();
+  machine?.start();
 }
 
 function* serveSteadily(world: LastingWorld, faults: LastingFaults): Phase {

@@ -128,11 +128,12 @@ export class LastingFaults {
 
 /**
  * As many of the candidates as leave a majority of every set of voters intact. Undefined if some set has none
- * to begin with.
+ * to begin with. Half of the time, the machine with the key `favourite` is tried first.
  */
 export function chooseMinority(
   world: LastingWorld,
   candidates: readonly LastingMachine[],
+  favourite?: MemberKey,
 ): readonly LastingMachine[] | undefined {
   const sets = world.voterSets();
   if (sets === undefined) return undefined;
@@ -142,7 +143,10 @@ export function chooseMinority(
     );
   if (!mayFail([])) return undefined;
   const minority: LastingMachine[] = [];
-  for (const machine of world.dice.sample(candidates, candidates.length))
+  const order = world.dice.sample(candidates, candidates.length);
+  if (favourite !== undefined && world.dice.chance(0.5))
+    order.sort((a, b) => Number(b.key === favourite) - Number(a.key === favourite));
+  for (const machine of order)
     if (world.isIntact(machine.key) && mayFail([...minority, machine])) minority.push(machine);
   return minority;
 }
