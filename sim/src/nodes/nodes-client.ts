@@ -118,10 +118,11 @@ export class NodesClients {
           suite.served(process, sentMs);
           // A stopping node still completes writes if it can, but no longer serves reads.
           if (process.copiedMs !== undefined) return;
-          if (process.member.service.status().state !== "running") return;
+          const { isPaused, state } = process.member.service.status();
+          if (state !== "running") return;
           const ageMs = scheduler.nowMs - sentMs;
-          // N50: While the local disk hangs, the local state may lack acknowledged writes.
-          if ((process.driver?.view().diskWaitMs ?? 0) >= HANGING_DISK_MS) return;
+          // N50: While the local disk hangs or is full, the local state may lack acknowledged writes.
+          if (isPaused || (process.driver?.view().diskWaitMs ?? 0) >= HANGING_DISK_MS) return;
           // N51: A request that may have arrived during a stall counts as having waited for the
           // whole stall.
           if (sentMs < process.machine.stalledUntilMs + BACKLOG_MS_MAX) return;
