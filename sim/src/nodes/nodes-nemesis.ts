@@ -124,6 +124,9 @@ export class NodesNemesis {
     scheduler.after(options.faults.transferMs, () => {
       for (const { process } of machines) {
         if (process?.status.role !== "leader" || !this.isTransferring) continue;
+        // A snapshot starts again under each new leader, so it needs a reign that outlasts it.
+        const isSending = process.driver?.status().peers.some((to) => to.progress === "snapshot");
+        if (this.#isOver && isSending) continue;
         counters.add("leadership moved on");
         process.enter(() => {
           process.member.service.transferLeadership(undefined).catch(() => {});
