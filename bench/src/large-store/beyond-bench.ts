@@ -33,7 +33,20 @@ export async function benchBeyond(args: readonly string[]): Promise<void> {
     const [wanted, free] = [needed, bavail * bsize].map((bytes) => (bytes / 1e9).toFixed(1));
     throw usageError(`${tmpdir()} must have ${wanted} GB free, not ${free}; set TMPDIR or --scale`);
   }
-  await runTrial(values.storage, (trial) => measure(trial, store));
+  await runTrial(values.storage, (trial) =>
+    measure(trial, store).finally(() => printLeaders(trial)),
+  );
+}
+
+/** Shows why each term began: a hand-over is logged by the leader before, and an election is not. */
+function printLeaders({ system: { processes = [] } }: ClusterTrial): void {
+  const lines = processes.flatMap(({ label, output }) =>
+    output
+      .split("\n")
+      .filter((line) => /hand(ing|ed)? over|this node is (now|no longer) the leader/.test(line))
+      .map((line) => `${line} (node ${label})`),
+  );
+  console.log(`\n${lines.sort().join("\n")}`);
 }
 
 async function measure(trial: ClusterTrial, store: LargeStore): Promise<void> {
