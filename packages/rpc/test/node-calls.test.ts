@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import type { ForwardedReply } from "../src/calls/forwarded-write.ts";
+import type { ForwardedReply, ForwardedWrite } from "../src/calls/forwarded-write.ts";
 import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
 import type { NodeCallHandler } from "../src/calls/node-calls.ts";
 import { type RpcOptions, resolveRpcConfig } from "../src/rpc-config.ts";
@@ -170,6 +170,36 @@ test("T16: one beyond the limits of what waits is refused as overload", async ()
     for (let count = 0; count < 3; count++) forwardTo(calls, rpcAddress, replies);
     await eventually("the last is answered", () => replies.length === 1);
     assert.deepEqual(replies, [{ kind: "overloaded", limit }]);
+  }
+});
+
+test("T41: a write that its sender has released leaves room for one more, and gets no reply", async () => {
+  for (const limits of [{ forwardsMax: 1 }, { forwardBytesMax: 7 }]) {
+    const held: ((reply: ForwardedReply) => void)[] = [];
+    const { member } = await start({
+      forward: ({ appended }, reply) => appended?.(held.push(reply), 1),
+    });
+    const calls = client(limits);
+    const replies: string[] = [];
+    const forward = (name: string): Promise<(() => void) | undefined> =>
+      new Promise((resolve) => {
+        const appended: ForwardedWrite["appended"] = (_index, _term, release) => resolve(release);
+        const write = { appended, data: new Uint8Array(7), timeoutMs: 60_000 };
+        calls.forward(member.rpcAddress, write, ({ kind }) => {
+          replies.push(`${name} ${kind}`);
+          resolve(undefined);
+        });
+      });
+    const release = await forward("first");
+    await forward("second");
+    release?.();
+    release?.();
+    await forward("third");
+    await forward("fourth");
+    assert.deepEqual(replies.splice(0), ["second overloaded", "fourth overloaded"]);
+    for (const reply of held) reply({ kind: "not-leader" });
+    await eventually("the third is answered", () => replies.length > 0);
+    assert.deepEqual(replies, ["third not-leader"]);
   }
 });
 

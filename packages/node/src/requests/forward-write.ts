@@ -57,8 +57,13 @@ export function forwardWrite(
   };
   const appended: ForwardedWrite["appended"] =
     wait &&
-    ((index, term) =>
-      results?.find(wait, index, (found) => found && end(replyOfOwnApply(index, term, found))));
+    ((index, term, release) =>
+      results?.find(wait, index, (found) => {
+        if (found === undefined) return;
+        // T41: the leader's reply is a round trip away, and the client's next write needs the place now.
+        release?.();
+        end(replyOfOwnApply(index, term, found));
+      }));
   calls.forward(leader.rpcAddress, { appended, data, principal, timeoutMs }, (reply) => {
     if (isAnswered) return;
     const answer = decodeReply(reply);

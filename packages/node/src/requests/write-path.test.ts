@@ -372,12 +372,28 @@ describe("a follower that commits by itself", () => {
     assert.equal(harness.ending, "open");
   });
 
+  for (const term of [1, 2]) {
+    it(`T41: frees the write's place on the way to the leader when it applies an entry of term ${term} there`, () => {
+      for (const first of ["notice", "apply"]) {
+        const { apply, harness } = follower();
+        const released: string[] = [];
+        if (first === "apply") apply(3, term);
+        harness.notices[0]?.(3, 1, () => released.push(harness.ending));
+        if (first === "notice") {
+          assert.equal(released.length, 0, "the leader's reply may still be needed");
+          apply(3, term);
+        }
+        assert.deepEqual(released, ["open"], "once, and before the client can write again");
+      }
+    });
+  }
+
   it("N330: leaves the answer to the leader if the result is too far back, or a snapshot has replaced it", () => {
     for (const cause of ["limit", "snapshot"]) {
       const { apply, harness, results } = follower();
       if (cause === "limit") for (const index of [3, 4, 5]) apply(index, 1);
       else results.advance(5);
-      harness.notices[0]?.(3, 1);
+      harness.notices[0]?.(3, 1, () => assert.fail("the leader's reply is still needed"));
       assert.equal(harness.ending, "open");
       harness.applied.reached(5);
       harness.forwards[0]?.(APPLIED_THERE);

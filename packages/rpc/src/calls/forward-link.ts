@@ -59,7 +59,7 @@ export class ForwardLink {
     return this.#pending.size;
   }
 
-  /** Calls `reply` once, but never before this method returns. */
+  /** Calls `reply` once, unless the sender releases the write, but never before this method returns. */
   forward(
     { appended, data, isRenewal, principal, timeoutMs }: ForwardedWrite,
     reply: (reply: ForwardedReply) => void,
@@ -154,8 +154,8 @@ export class ForwardLink {
       },
       message: ({ appended, replies }) => {
         for (const { index, number, term } of appended)
-          this.#pending.get(number)?.appended?.(index, term);
-        for (const reply of replies) this.#answer(reply.number, fromForwardedReplyMessage(reply));
+          this.#pending.get(number)?.appended?.(index, term, () => this.#end(number));
+        for (const reply of replies) this.#end(reply.number, fromForwardedReplyMessage(reply));
       },
       ended: lost,
     });
@@ -206,12 +206,13 @@ export class ForwardLink {
     return writes;
   }
 
-  #answer(number: number, reply: ForwardedReply): void {
+  /** T41: without `reply`, the sender has released the write, and the leader's reply will be ignored. */
+  #end(number: number, reply?: ForwardedReply): void {
     const pending = this.#pending.get(number);
     if (pending === undefined) return;
     this.#pending.delete(number);
     this.#pendingBytes -= pending.data.length;
-    pending.reply(reply);
+    if (reply !== undefined) pending.reply(reply);
     if (this.#retired !== undefined && this.#pending.size === 0) this.close();
   }
 
@@ -220,7 +221,7 @@ export class ForwardLink {
     const nowMs = performance.now();
     for (const [number, { deadlineMs, sent }] of this.#pending) {
       if (deadlineMs > nowMs) continue;
-      this.#answer(
+      this.#end(
         number,
         sent ? { kind: "unknown", reason: "no-answer" } : { kind: "refused", reason: "late" },
       );
