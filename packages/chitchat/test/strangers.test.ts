@@ -3,6 +3,7 @@
  * address proves it.
  */
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { createSeededRng } from "@caucus/base";
 import { CHITCHAT_DEFAULTS } from "../src/core/chitchat-config.ts";
@@ -11,6 +12,8 @@ import type { SocketAddress } from "../src/core/socket-address.ts";
 import { decodeMessage, encodeMessage, type GossipMessage } from "../src/wire.ts";
 import { zstd } from "../src/zstd.ts";
 import { exchange } from "../testing/exchange.ts";
+import { VirtualCluster } from "../testing/virtual-cluster.ts";
+import { REQUIRED, seenBy } from "./tapped-cluster.ts";
 
 const VICTIM: SocketAddress = { host: "127.0.0.2", port: 53 };
 const EMPTY_SYN = encodeMessage({ kind: "syn", clusterId: "c", digest: [] });
@@ -113,6 +116,54 @@ test("G20: whoever only guesses the heartbeat that an address was told proves no
   }
   assert.ok(answerTo(node, EMPTY_SYN, VICTIM) <= 4 * EMPTY_SYN.length);
 });
+
+/** Sends `peer` a Syn in a new round, and returns its reply. */
+function replyInRound(node: GossipNode, peer: GossipNode): Uint8Array {
+  node.beginRound([], 0);
+  const syn = node.syn(peer.id.gossipAdvertiseAddress, 0);
+  const outcome = peer.handle(syn, node.id.gossipAdvertiseAddress, 0);
+  return outcome.kind === "reply" ? outcome.datagram : assert.fail(outcome.kind);
+}
+
+test("G38: a reply proves its address after later Syns, but no other address, and only for 50 rounds", () => {
+  const asked: SocketAddress = { host: "127.0.0.1", port: 2 };
+  for (const [from, rounds, isProof] of [
+    [asked, 50, true],
+    [asked, 51, false],
+    [VICTIM, 1, false],
+  ] as const) {
+    const [node, peer] = [nodeOf("node", 1), nodeOf("peer", asked.port)];
+    const first = replyInRound(node, peer);
+    for (let round = 0; round < rounds; round++) replyInRound(node, peer);
+    node.syn(VICTIM, 0);
+    node.handle(first, from, 0);
+    assert.equal(node.addresses.isProved(from, 0), isProof, `${from.host} after ${rounds} rounds`);
+  }
+});
+
+for (const seal of [undefined, REQUIRED]) {
+  test(`G38: a newcomer exchanges all keys, also if a round trip outlasts a round, ${seal ? "sealed" : "plain"}`, async () => {
+    for (const [size, roundTripMs] of [
+      [3, 300],
+      [1, 600],
+      [3, 600],
+      [3, 2_400],
+    ] as const) {
+      // No reply to an unproved address has room for this value.
+      const value = randomBytes(3_000).toString("hex");
+      const options = { keyValues: { value }, seal };
+      const cluster = new VirtualCluster(1, options);
+      await cluster.startAll(size);
+      cluster.time.runFor(1_050);
+      cluster.network.setFaults({ delayMinMs: roundTripMs / 2, delayMaxMs: roundTripMs / 2 });
+      await cluster.start(size);
+      cluster.time.runFor(8 * roundTripMs);
+      const { nodes } = cluster;
+      const lacking = nodes.filter((node) => nodes.some((of) => !seenBy(node, of, "value")));
+      assert.equal(lacking.length, 0, `${size} nodes, ${roundTripMs} ms away`);
+    }
+  });
+}
 
 test("G21: a proved address gets eight full datagrams between two rounds, then short answers", () => {
   const node = nodeOf("large", 1);

@@ -215,7 +215,11 @@ const STRANGERS: readonly Mutant[] = [
   ),
   mutant(
     "any answer proves an address",
-    chitchat("core/address-proofs", "|| question.heartbeat !== heartbeat", ""),
+    chitchat(
+      "core/address-proofs",
+      "questionKey(formatSocketAddress(address), heartbeat)",
+      "[...this.#questions.keys()].findLast((key) => key.startsWith(questionKey(formatSocketAddress(address), '')))",
+    ),
   ),
   mutant(
     "address of a made-up node told everything",

@@ -24,6 +24,8 @@ const PROOF_MS = 600_000;
 const PROOFS_MAX = 4_096;
 /** Maximum number of unanswered Syns that are remembered. The oldest are evicted. */
 const QUESTIONS_MAX = 4_096;
+/** G38: for this many further rounds, the reply to a Syn proves its address. A round trip can take several. */
+const QUESTION_ROUNDS = 50;
 /**
  * Limit of the random steps between heartbeats. Guessing the heartbeat of one Syn takes about 2^26
  * datagrams, which costs more than a proof is worth.
@@ -49,15 +51,23 @@ interface Question {
   readonly round: number;
 }
 
+function questionKey(address: string, heartbeat: bigint | undefined): string {
+  return `${address} ${heartbeat}`;
+}
+
 /**
  * An address proves itself by replying to a Syn: the digest in the reply repeats the heartbeat from
- * the Syn, which was sent to no other address.
+ * the Syn, which was sent to no other address. Several Syns to one address can be unanswered. That
+ * makes a guess no likelier to hit, because their heartbeats are a random step apart.
  */
 export class AddressProofs {
   readonly #rng: Rng;
   readonly #messageBytesMax: number;
   readonly #proofs = new Map<string, Proof>();
+  /** By address and heartbeat, oldest first. */
   readonly #questions = new Map<string, Question>();
+  /** For each address, the heartbeat of the last Syn that it was sent in this round. */
+  readonly #askedInRound = new Map<string, bigint>();
   #round = 0;
 
   constructor(rng: Rng, messageBytesMax: number) {
@@ -73,6 +83,11 @@ export class AddressProofs {
   /** Begins a round, in which every address has its full allowance again. */
   beginRound(): void {
     this.#round++;
+    this.#askedInRound.clear();
+    for (const [key, { round }] of this.#questions) {
+      if (this.#round - round <= QUESTION_ROUNDS) break;
+      this.#questions.delete(key);
+    }
   }
 
   isProved(address: SocketAddress, nowMs: number): boolean {
@@ -96,8 +111,10 @@ export class AddressProofs {
 
   /** Records that a Syn with this heartbeat was sent. */
   ask(address: SocketAddress, heartbeat: bigint, isProbe: boolean): void {
+    const name = formatSocketAddress(address);
     const question = { heartbeat, isProbe, round: this.#round };
-    putNewest(this.#questions, formatSocketAddress(address), question, QUESTIONS_MAX);
+    putNewest(this.#questions, questionKey(name, heartbeat), question, QUESTIONS_MAX);
+    putNewest(this.#askedInRound, name, heartbeat, QUESTIONS_MAX);
   }
 
   /**
@@ -105,7 +122,8 @@ export class AddressProofs {
    * on its way.
    */
   isAsked(address: SocketAddress): boolean {
-    return this.#questions.get(formatSocketAddress(address))?.round === this.#round;
+    const name = formatSocketAddress(address);
+    return this.#questions.has(questionKey(name, this.#askedInRound.get(name)));
   }
 
   /**
@@ -117,9 +135,9 @@ export class AddressProofs {
     heartbeat: bigint | undefined,
     nowMs: number,
   ): Question | undefined {
-    const key = formatSocketAddress(address);
+    const key = questionKey(formatSocketAddress(address), heartbeat);
     const question = this.#questions.get(key);
-    if (question === undefined || question.heartbeat !== heartbeat) return undefined;
+    if (question === undefined) return undefined;
     this.#questions.delete(key);
     this.prove(address, nowMs);
     return question;
