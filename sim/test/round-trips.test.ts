@@ -153,24 +153,6 @@ function memberAt(cluster: ServedCluster, place: number): NodeProcess {
   return cluster.members[place] ?? assert.fail(`there is no member ${place + 1}`);
 }
 
-async function addToken(cluster: ServedCluster, role: string): Promise<string> {
-  const { hash, id, text } = createToken();
-  const times = { createdAtMs: 0, expiresAtMs: 0, usedAtMs: 0 };
-  await cluster.write({
-    kind: "put-auth-record",
-    record: {
-      kind: "token",
-      name: id,
-      label: id,
-      hash,
-      roles: [role],
-      isInvitation: false,
-      ...times,
-    },
-  });
-  return text;
-}
-
 test("R50, R51, N330: with three voters, a call waits for one round trip", async (t) => {
   await using cluster = new ServedCluster({ voters: 3, hasLearner: true });
   await cluster.start();
@@ -209,12 +191,12 @@ test("a follower with a secret adds no round trip", async (t) => {
   await cluster.start();
   const member = memberAt(cluster, 1);
   const follower = await cluster.serve(member);
-  const admin = { ...follower, token: await addToken(cluster, "admin") };
-  const writer = { ...follower, token: await addToken(cluster, "writer") };
+  const admin = { ...follower, token: await cluster.addToken("admin") };
+  const writer = { ...follower, token: await cluster.addToken("writer") };
   const session = await prepare(cluster, writer);
 
   await t.test("for a token that can be revoked, from its first use", async () => {
-    const unused = { ...follower, token: await addToken(cluster, "writer") };
+    const unused = { ...follower, token: await cluster.addToken("writer") };
     // A busy leader announces nothing, so the follower may learn of the token only with a later commit notice.
     await cluster.pass(2 * ONE_WAY_MS);
 
@@ -239,7 +221,7 @@ test("a follower with a secret adds no round trip", async (t) => {
     );
     // The follower applies the new token only after the request has arrived.
     member.appliesFromMs = Number.POSITIVE_INFINITY;
-    const newcomer = { ...follower, token: await addToken(cluster, "writer") };
+    const newcomer = { ...follower, token: await cluster.addToken("writer") };
     member.appliesFromMs = cluster.nowMs + ONE_WAY_MS / 2;
     assert.equal(await delaysOf(cluster, () => ask(newcomer, "GET /api/kv/key")), 2 + 2);
   });

@@ -16,7 +16,7 @@ import { createEtcdServer } from "@caucus/etcd";
 import { createHttpServer } from "@caucus/http";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { type Command, createAgentService, type GossipService } from "@caucus/node";
-import { authorityBundle, createSecret, NodeSecurity } from "@caucus/security";
+import { authorityBundle, createSecret, createToken, NodeSecurity } from "@caucus/security";
 import { Server } from "@caucus/server";
 import { createWorld } from "../src/nodes/create-world.ts";
 import type { NodesCluster } from "../src/nodes/node-machine.ts";
@@ -168,6 +168,28 @@ export class ServedCluster implements AsyncDisposable {
   async write(command: Command): Promise<void> {
     const [leader] = this.members;
     assert.ok(leader && (await this.until(asRoot(leader, command))), `${command.kind} has failed`);
+  }
+
+  /** Returns the text of the token. */
+  async addToken(
+    role: string,
+    token: ReturnType<typeof createToken> = createToken(),
+  ): Promise<string> {
+    const { hash, id, text } = token;
+    const times = { createdAtMs: 0, expiresAtMs: 0, usedAtMs: 0 };
+    await this.write({
+      kind: "put-auth-record",
+      record: {
+        kind: "token",
+        name: id,
+        label: id,
+        hash,
+        roles: [role],
+        isInvitation: false,
+        ...times,
+      },
+    });
+    return text;
   }
 
   /** Lets virtual time pass until the promise is settled. */

@@ -37,6 +37,7 @@ const SLOW_FILES = [
   "sim/test/mutants",
   "sim/test/repeated-runs",
   "sim/test/round-trips",
+  "sim/test/trailing-leader",
 ];
 
 export function suiteOf(source: string): Suite {
