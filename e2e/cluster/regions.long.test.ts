@@ -1,14 +1,19 @@
-/** Members in regions that are 300 ms apart each way, set up as docs/reference/hosting.md says. */
+/** Nodes in regions that are far apart, by default 300 ms each way, set up as docs/reference/hosting.md says. */
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, it, type TestContext } from "node:test";
+import { describe, it, type TestContext, test } from "node:test";
+import { Worker } from "node:worker_threads";
 import { eventually, freePorts, type SlowLink, startSlowLink } from "@caucus/base/testing";
 import { startSlowGossip } from "@caucus/base/testing/internal";
+import { startCaucus } from "@caucus/cli/internal";
 import { ask, clusterView, metric, NodeProcess, readConsistent, write } from "@caucus/cli/testing";
 import { createClient, nodeTransport } from "@caucus/client";
 import { createSecret, rootCredentials } from "@caucus/security";
+import type { PuttingClients } from "./putting-clients.ts";
 
 const DELAY_MS = 300;
 const HOST = "127.0.0.1";
@@ -24,7 +29,11 @@ interface Region {
 }
 
 /** Four regions, whose nodes are not started yet. The first three are listed in `--join`. */
-async function regionsOf(t: TestContext, isSecured: boolean): Promise<Region[]> {
+async function regionsOf(
+  t: TestContext,
+  isSecured: boolean,
+  delayMs: number = DELAY_MS,
+): Promise<Region[]> {
   const directory = await mkdtemp(join(tmpdir(), "caucus-regions-"));
   const [secret, secretFile] = [createSecret(), join(directory, "secret")];
   await writeFile(secretFile, secret.reveal(), { mode: 0o600 });
@@ -33,7 +42,7 @@ async function regionsOf(t: TestContext, isSecured: boolean): Promise<Region[]> 
   const listed = open.slice(0, 3).map((port) => `${HOST}:${port}`);
   const regions: Region[] = [];
   for (const [at, port] of own.entries()) {
-    const link = await startSlowLink(port, DELAY_MS, open[at]);
+    const link = await startSlowLink(port, delayMs, open[at]);
     const node = new NodeProcess({
       ...{ label: at + 1, apiAddress: `${HOST}:${port}`, rpcAddress: `${HOST}:${port}`, tls },
       dataDirectory: join(directory, `data-${at}`),
@@ -44,7 +53,7 @@ async function regionsOf(t: TestContext, isSecured: boolean): Promise<Region[]> 
     });
     regions.push({ node, link });
   }
-  const gossip = await startSlowGossip(own, open, DELAY_MS);
+  const gossip = await startSlowGossip(own, open, delayMs);
   t.after(async () => {
     gossip.close();
     for (const { link, node } of regions) {
@@ -147,4 +156,73 @@ describe("regions that are 300 ms apart", { concurrency: 2 }, () => {
       }
     });
   }
+});
+
+test("G38: a secured agent finds its cluster by gossip, although a round trip takes longer than a round", async (t) => {
+  const [{ link, node: member }, { node: place }] = (await regionsOf(t, true)) as [Region, Region];
+  const ownFlags = ({ flags }: NodeProcess): string[] =>
+    ["--public-addr", "--secret-file"].flatMap((name) => [
+      name,
+      flags[flags.indexOf(name) + 1] as string,
+    ]);
+  // A member without other peers asks the agent in every round, and so before the last reply has arrived.
+  member.flags = [...ownFlags(member), "--bootstrap", "--gossip-look-ms=0"];
+  await member.start();
+  await settled([member]);
+  // It tells so much only to an address that has proved itself by such a reply.
+  const value = randomBytes(2_000).toString("hex");
+  assert.equal((await ask(member, `/set_kv?key=k&value=${value}`)).status, 200);
+  const seed = `${HOST}:${link.port}`;
+  await using agent = startCaucus([
+    "node",
+    "--listen",
+    place.apiAddress,
+    "--seed",
+    seed,
+    ...ownFlags(place),
+  ]);
+  await agent.saw(/found the cluster/);
+});
+
+test("a follower that is a round trip of 1.2 s away answers before the leader knows", async (t) => {
+  const regions = await regionsOf(t, false, 600);
+  // A log of ten entries would keep the followers receiving snapshots.
+  for (const { node } of regions)
+    node.flags = node.flags.slice(0, node.flags.indexOf("--compaction-entries"));
+  const nodes = regions.slice(0, 3).map(({ node }) => node);
+  await Promise.all(nodes.map((node) => node.start()));
+  const leader = await settled(nodes);
+  const follower = nodes.find((node) => node !== leader) as NodeProcess;
+
+  await t.test(
+    "T41: 3,000 of its clients stay below the limit of 4,096 forwarded writes",
+    async () => {
+      const workerData: PuttingClients = {
+        apiAddress: follower.apiAddress,
+        clients: 3_000,
+        putsEach: 4,
+      };
+      const worker = new Worker(new URL("./putting-clients.js", import.meta.url), { workerData });
+      const [outcomes] = await once(worker, "message");
+      assert.deepEqual(outcomes, { ok: 12_000 });
+    },
+  );
+
+  await t.test(
+    "N345: a consistent read of the leader's catalog has the service that it registered",
+    async () => {
+      const url = `http://${follower.apiAddress}/v1/catalog/register`;
+      const body = JSON.stringify({
+        Node: "far",
+        Address: "192.0.2.1",
+        Service: { Service: "web" },
+      });
+      assert.equal(await (await fetch(url, { method: "PUT", body })).json(), true);
+      const count = async (query: string): Promise<number> =>
+        ((await ask(leader, `/v1/catalog/service/web${query}`)).body as unknown[]).length;
+      const [local, consistent] = await Promise.all([count(""), count("?consistent")]);
+      t.diagnostic(`a plain read has found ${local} instances`);
+      assert.equal(consistent, 1);
+    },
+  );
 });
