@@ -72,7 +72,7 @@ import {
 import { LongReads } from "../src/requests/long-reads.ts";
 import { SessionWaits } from "../src/requests/session-waits.ts";
 import type { StoreParts } from "../src/requests/store.ts";
-import type { WritePath } from "../src/requests/write-path.ts";
+import type { WriteRouter } from "../src/requests/write-router.ts";
 import { Deadlines } from "../src/runtime/deadlines.ts";
 import { Readers, type ReadTask, runInPlace } from "../src/runtime/readers.ts";
 import { checkWatch } from "../src/watch/watch-events.ts";
@@ -237,7 +237,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
   /** Callers take the real paths of reads and writes, on which nothing has to wait. */
   #storeParts({ clock, signal }: Pick<StoreParts, "clock" | "signal">): StoreParts {
     const base = { ...AT_ONCE, clock, signal, state: this.#state, deadlines: new Deadlines(0) };
-    const submit: WritePath["submit"] = ({ data, principal }, done) => {
+    const submit: WriteRouter["submit"] = ({ data, principal }, done) => {
       try {
         const written = this.#applyEntry((nowMs) =>
           wrapCommand(data, { leaderTimeMs: 0, elapsedMs: nowMs, dateMs: nowMs }, principal),

@@ -12,7 +12,7 @@ import { ClusterMonitor } from "../membership/split-brain/cluster-monitor.ts";
 import type { YieldTo } from "../membership/split-brain/ended-clusters.ts";
 import { LeaderRouting } from "../replica/leader-routing.ts";
 import { endsLargeLease } from "../replica/lease-reads.ts";
-import { WritePath } from "../requests/write-path.ts";
+import { WriteRouter } from "../requests/write-router.ts";
 import type { ServiceRefusal } from "../runtime/node-context.ts";
 import { ClientAddressKeeper } from "../upkeep/client-address-keeper.ts";
 import { DiskKeeper } from "../upkeep/disk/disk-keeper.ts";
@@ -45,7 +45,7 @@ export interface ActiveMemberParts extends Omit<MemberContext, "routing" | "time
 export interface ActiveMember extends ActiveMemberParts {
   readonly routing: LeaderRouting;
   readonly time: LeaderTime;
-  readonly writes: WritePath;
+  readonly writes: WriteRouter;
   readonly jobs: readonly MemberJob[];
   readonly autopilot: Autopilot;
   readonly joinLoop: JoinLoop;
@@ -88,7 +88,7 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     read: (deadlineMs, done) => raft.driver.read(deadlineMs, done),
     unapplied: raft.unapplied,
   });
-  const writes = new WritePath({
+  const writes = new WriteRouter({
     ...parts,
     routing,
     stamps: () => disk.leader.stamp(time.stamps()),

@@ -32,10 +32,10 @@ const PROPOSED_BYTES_MAX = 4 * MIB;
 const QUEUED_SHARE_MAX = 0.5;
 
 /**
- * `forwarded`: on the way to another leader. `log`: of all nodes, into the leader's log. `own`: of a
+ * `outgoing`: on the way to another leader. `log`: of all nodes, into the leader's log. `own`: of a
  * leader's own clients. They queue there before `log`, so that those of others get an equal share.
  */
-export type Lane = "forwarded" | "own" | "log";
+export type Lane = "outgoing" | "own" | "log";
 
 export interface QueuedWrite {
   readonly data: Uint8Array;
@@ -67,7 +67,7 @@ export class LargeWrites {
     this.#long = new WriteQueue(deadlines, routing, this.#longWriteBytes);
     this.#classes = SIZE_CLASSES.map((bytesMin) => ({
       bytesMin,
-      forwarded: queue(),
+      outgoing: queue(),
       own: queue(),
       log: queue(),
     }));

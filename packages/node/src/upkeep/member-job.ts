@@ -5,8 +5,8 @@ import type { GossipedNode } from "../api/gossip-service.ts";
 import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
 import type { AppliedWaits } from "../requests/applied-waits.ts";
-import type { WritePath } from "../requests/write-path.ts";
 import type { WriteOutcome } from "../requests/write-reply.ts";
+import type { WriteRouter } from "../requests/write-router.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { NodeTransport } from "../runtime/node-rpc.ts";
 import type { LeaderTime } from "./time/leader-time.ts";
@@ -27,7 +27,7 @@ export interface MemberContext extends NodeContext {
   readonly transport: NodeTransport;
   readonly routing: LeaderRouting;
   readonly applied: AppliedWaits;
-  readonly writes: Pick<WritePath, "submit">;
+  readonly writes: Pick<WriteRouter, "submit">;
   readonly time: Pick<LeaderTime, "stamps">;
   /** Undefined if this node stores nothing on a disk. It may still lead others that do. */
   readonly space: DiskSpace | undefined;

@@ -10,8 +10,8 @@ import { Deadlines } from "../runtime/deadlines.ts";
 import type { ServiceRefusal } from "../runtime/node-context.ts";
 import { StallMonitor } from "../runtime/stall-monitor.ts";
 import { AppliedWaits } from "./applied-waits.ts";
-import { WritePath } from "./write-path.ts";
 import type { WriteOutcome } from "./write-reply.ts";
+import { WriteRouter } from "./write-router.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const DATA = encodeCommand({ kind: "put", key: bytes("a"), value: bytes("1") });
@@ -44,7 +44,7 @@ class Harness {
   readonly stalls: StallMonitor = new StallMonitor(this.clock);
   readonly applied: AppliedWaits = new AppliedWaits(this.deadlines, () => false);
   readonly routing: LeaderRouting = new LeaderRouting(() => this.route);
-  readonly path: WritePath = new WritePath({
+  readonly path: WriteRouter = new WriteRouter({
     driver: { propose: (_data, _deadlineMs, done) => void this.proposals.push(done) },
     routing: this.routing,
     calls: {
