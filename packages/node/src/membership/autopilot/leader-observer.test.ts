@@ -162,3 +162,15 @@ test("N278: the return from an outage counts, and a restart does not", () => {
   };
   assert.deepEqual([sinceAfter(20_000), sinceAfter(150_000)], [Infinity, 1_000]);
 });
+
+test("N33: a leader sees at once that a silent member is back in gossip", () => {
+  const { observer, world } = openObserver();
+  const silentMs = () =>
+    observer.observe()?.peers.find(({ key }) => key === TWO.key)?.gossipSilentMs;
+  world.peer.lastContactMs = 5_000;
+  world.nowMs += 1_000;
+  assert.equal(silentMs(), 1_000);
+  world.live = [TWO.key];
+  world.nowMs += 100;
+  assert.equal(silentMs(), 0);
+});

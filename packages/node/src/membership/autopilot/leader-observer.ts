@@ -116,7 +116,7 @@ export class LeaderObserver {
     return Math.max(lastContactMs, transport.silentMs(key));
   }
 
-  #note({ configuration, configurationIndex }: RaftStatus, nowMs: number): void {
+  #note({ configuration, configurationIndex, peers }: RaftStatus, nowMs: number): void {
     const voters = votersText(configuration);
     if (voters !== this.#voters) {
       this.#voters = voters;
@@ -126,7 +126,9 @@ export class LeaderObserver {
     this.#lookedMs = nowMs;
     if (configurationIndex === FIRST_INDEX) this.#votersSinceMs = Number.NEGATIVE_INFINITY;
     this.#noteReturns(configuration, nowMs);
-    if (nowMs - this.#gossipReadMs < READ_GOSSIP_EVERY_MS) return;
+    // N33: a leader may be about to replace a silent member for good, so it must know if that one has just returned.
+    const isAnySilent = peers.some(({ lastContactMs }) => lastContactMs >= this.#parts.reachableMs);
+    if (!isAnySilent && nowMs - this.#gossipReadMs < READ_GOSSIP_EVERY_MS) return;
     this.#gossipReadMs = nowMs;
     const members = new Set(configuration.members.map(({ key }) => key));
     for (const key of this.#gossipSeenMs.keys()) {
