@@ -40,7 +40,7 @@ export class HungLeader implements MemberJob {
     const others = peers.filter(({ key }) => key !== self.key);
     const isHeard = ({ lastContactMs }: PeerProgress): boolean => lastContactMs < reachableMs;
     const working = others
-      .filter((peer) => isHeard(peer) && peer.unconfirmedMs < HANGING_DISK_MS)
+      .filter((peer) => isHeard(peer) && peer.lagMs < HANGING_DISK_MS)
       .map(({ key }) => key);
     if (isQuorum(working)) return false;
     const unheard = others.filter((peer) => !isHeard(peer)).map(({ key }) => key);
