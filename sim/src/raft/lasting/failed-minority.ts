@@ -44,14 +44,14 @@ function restartOne({ dice, machines }: LastingWorld, minority: readonly Lasting
 function* serveSteadily(world: LastingWorld, faults: LastingFaults): Phase {
   const { limitMs, machines, reads, scheduler, steadyMs, write } = world;
   const isFaulty = (key: string): boolean => faults.faultOf(key) !== undefined;
+  const firstIndex = Math.max(...machines.map(({ node }) => node?.status.configurationIndex ?? 0));
   const deadlineMs = scheduler.nowMs + limitMs;
   let steadySinceMs = scheduler.nowMs;
   while (scheduler.nowMs - steadySinceMs < steadyMs) {
     const leader = latestLeader(world);
     const { configuration, term } = leader?.status ?? {};
     const voters = configuration?.voters ?? [];
-    // A change that began as the faults struck has made voters of the minority, so no majority is healed any more.
-    if (world.voterSets()?.some((keys) => !hasMajority(world, keys, isFaulty)))
+    if (!hasMajorityStill(world, firstIndex, isFaulty))
       return world.counters.add("majority lost to a change of voters");
     const majority = machines.filter(
       ({ key }) => voters.includes(key) && world.isIntact(key) && !isFaulty(key),
@@ -72,4 +72,20 @@ function* serveSteadily(world: LastingWorld, faults: LastingFaults): Phase {
     return;
   }
   world.counters.add("majority serves alone");
+}
+
+/**
+ * A change that began as the faults struck can make voters of the minority. Configurations before `firstIndex` don't
+ * count, since a member that catches up passes through them all.
+ */
+function hasMajorityStill(
+  world: LastingWorld,
+  firstIndex: number,
+  isFaulty: (key: string) => boolean,
+): boolean {
+  return world.machines.every(({ node }) => {
+    if (node === undefined || node.status.configurationIndex <= firstIndex) return true;
+    const { outgoing, voters } = node.status.configuration;
+    return [voters, outgoing].every((keys) => hasMajority(world, keys, isFaulty));
+  });
 }
