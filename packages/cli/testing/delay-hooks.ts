@@ -1,4 +1,4 @@
-/** The part of fault-hooks.ts that slows down links and the disk, each by itself and never for long. */
+/** The part of fault-hooks.ts that slows down links and the disk: at random and briefly, or by lasting lags. */
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -8,15 +8,26 @@ import {
   setEnvironmentData,
   workerData,
 } from "node:worker_threads";
+import type { Lags } from "./machine-faults.ts";
 
 /** Races need some parts to be slow while the others are fast. */
 const SLOW_SHARE = 1 / 3;
 const SPELL_MS_MAX = 400;
 const SHARED_AS = "caucus-delay-limit";
 
-if (isMainThread) setEnvironmentData(SHARED_AS, new SharedArrayBuffer(8));
-/** The longest delay in ms, and a cell that never changes, on which a thread can sleep. */
+if (isMainThread) setEnvironmentData(SHARED_AS, new SharedArrayBuffer(12));
+/** The longest random delay in ms, a cell that never changes, on which a thread can sleep, and the disk's lag in ms. */
 const cells = new Int32Array(getEnvironmentData(SHARED_AS) as SharedArrayBuffer);
+
+/** A hung disk lags for 24 days. */
+const HUNG_MS = 2 ** 31 - 1;
+let lags: Lags = {};
+
+export function imposeLags(given: Lags): void {
+  lags = given;
+  Atomics.store(cells, 2, given.isDiskHung === true ? HUNG_MS : (given.diskMs ?? 0));
+  Atomics.notify(cells, 2);
+}
 
 export function limitDelays(delayMsMax: number): void {
   Atomics.store(cells, 0, delayMsMax);
@@ -40,15 +51,47 @@ export function delayArrivals(socket: Socket): void {
   const delay = changingDelay();
   let last: Promise<unknown> = Promise.resolve();
   let held = 0;
-  socket.push = (chunk: unknown) => {
+  socket.push = (chunk: Uint8Array | null) => {
     const delayMs = delay();
-    if (delayMs === 0 && held === 0) return push(chunk);
+    if (delayMs === 0 && held === 0 && lags.arrivingBytesPerSecond === undefined)
+      return push(chunk);
     held++;
-    last = Promise.all([last, sleep(delayMs)]).then(() => {
+    last = Promise.all([last, sleep(delayMs)]).then(async () => {
+      const rate = lags.arrivingBytesPerSecond;
+      if (rate !== undefined) await sleep((1_000 * (chunk?.length ?? 0)) / rate);
       held--;
       if (!socket.destroyed) push(chunk);
     });
     return true;
+  };
+}
+
+/** What is written to `socket` leaves late, and in order. As on a long link, the writer does not wait for that. */
+export function delayDepartures(socket: Socket): void {
+  const { end, write } = socket;
+  let last: Promise<unknown> = Promise.resolve();
+  let held = 0;
+  const later = (leave: () => void): void => {
+    held++;
+    last = Promise.all([last, sleep(lags.sendMs ?? 0)]).then(() => {
+      held--;
+      if (socket.writable) leave();
+    });
+  };
+  socket.write = (bytes: Uint8Array | string, ...rest: unknown[]) => {
+    if (held === 0 && lags.sendMs === undefined)
+      return Reflect.apply(write, socket, [bytes, ...rest]);
+    // The writer may reuse its buffer once it has been called back.
+    const copy = Buffer.from(bytes);
+    later(() => write.call(socket, copy));
+    const written = rest.at(-1);
+    if (typeof written === "function") setImmediate(() => written());
+    return true;
+  };
+  socket.end = (...given: unknown[]) => {
+    if (held === 0) return Reflect.apply(end, socket, given);
+    later(() => Reflect.apply(end, socket, given));
+    return socket;
   };
 }
 
@@ -59,6 +102,9 @@ export function delayWrites(): void {
   const delay = changingDelay();
   parentPort.postMessage = (...given: Parameters<typeof post>) => {
     Atomics.wait(cells, 1, 0, delay());
+    // A change of the lag ends the wait.
+    const lagMs = Atomics.load(cells, 2);
+    Atomics.wait(cells, 2, lagMs, lagMs);
     post(...given);
   };
 }

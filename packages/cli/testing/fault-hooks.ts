@@ -7,10 +7,16 @@ import { subscribe } from "node:diagnostics_channel";
 import { existsSync, readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { isMainThread } from "node:worker_threads";
-import { delayArrivals, delayWrites, limitDelays } from "./delay-hooks.ts";
-import type { MachineFaults } from "./machine-faults.ts";
+import {
+  delayArrivals,
+  delayDepartures,
+  delayWrites,
+  imposeLags,
+  limitDelays,
+} from "./delay-hooks.ts";
+import type { Lags, MachineFaults } from "./machine-faults.ts";
 
-let faults: MachineFaults = {};
+let faults: MachineFaults & Lags = {};
 const peerSockets = new Set<Socket>();
 
 function flag(name: string): string {
@@ -29,6 +35,8 @@ function cutIfWanted(): void {
 function track(socket: Socket): void {
   peerSockets.add(socket);
   delayArrivals(socket);
+  // Connecting resets `write`.
+  process.nextTick(delayDepartures, socket);
   socket.on("error", () => {}).on("close", () => peerSockets.delete(socket));
   // The socket is announced before it connects, and connecting would revive it.
   process.nextTick(cutIfWanted);
@@ -54,7 +62,8 @@ if (isMainThread) {
   });
   process.on("SIGURG", () => {
     const text = readFileSync(`${flag("--data-dir")}.faults`, "utf8");
-    faults = JSON.parse(text) as MachineFaults;
+    faults = JSON.parse(text) as typeof faults;
+    imposeLags(faults);
     readDelays();
     cutIfWanted();
     console.log(`faults: ${text}`);

@@ -7,7 +7,7 @@ export { acceptInvitation, BackupSchedule } from "@caucus/daemon/internal";
 export { NODE_SCHEMA, resolveAgentSettings } from "@caucus/daemon/internal/options";
 export { commandLine } from "../src/commands/local/node-pid.ts";
 export { CAUCUS_BIN, gone, isAlive, startCaucus } from "./caucus-process.ts";
-export { setDelays } from "./machine-faults.ts";
+export { type Lags, setDelays, setLags } from "./machine-faults.ts";
 export { buildRelease, programOf, RELEASES, type Release, whyMissing } from "./releases.ts";
 export { type Ran, runCommand } from "./run-command.ts";
 export { scratchFolder } from "./scratch-node.ts";

@@ -12,6 +12,18 @@ export interface MachineFaults {
   readonly clockOffsetMs?: number;
 }
 
+/** What stays slow on one machine. The links of a cluster with a secret are not slowed, since TLS bypasses the hooks. */
+export interface Lags {
+  /** No write of the storage completes. */
+  readonly isDiskHung?: boolean;
+  /** Each write of the storage takes so much longer. */
+  readonly diskMs?: number;
+  /** All that the node sends to other members is under way for so long. */
+  readonly sendMs?: number;
+  /** Each connection with another member brings at most so much. */
+  readonly arrivingBytesPerSecond?: number;
+}
+
 /** The options of a cluster on whose nodes {@link setFaults} works. */
 export const FAULTY_MACHINES: ProcessClusterOptions = {
   ports: "separate",
@@ -25,6 +37,11 @@ export async function setFaults(node: NodeProcess, faults: MachineFaults): Promi
   await writeFile(`${node.dataDirectory}.faults`, text);
   node.signal("SIGURG");
   await eventually(text, () => node.output.includes(`faults: ${text}`, printed));
+}
+
+/** Like {@link setFaults}, and each of the two ends what the other has set. A restart ends the lags too. */
+export function setLags(node: NodeProcess, lags: Lags & MachineFaults): Promise<void> {
+  return setFaults(node, lags);
 }
 
 /**
