@@ -4,9 +4,11 @@ import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { setDelays, whyMissing } from "@caucus/cli/internal";
 import { setFaults } from "@caucus/cli/testing";
-import { checkEtcdHistory } from "./etcd-history.ts";
+import { EARLY_COMMIT_MUTANTS } from "../src/raft/early-commit-mutants.ts";
+import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
+import { checkEtcdHistory, refuteEtcdHistory, type Scene } from "./etcd-history.ts";
 import { checkMixedHistory, LAST_RELEASE } from "./mixed-history.ts";
-import { CUT_LINKS, DELAY_MS_MAX, FAULTS, type Fault } from "./real-faults.ts";
+import { CUT_LINKS, DELAY_MS_MAX, FAULTS, type Fault, unevenFollowers } from "./real-faults.ts";
 
 const skip = await whyMissing(LAST_RELEASE);
 
@@ -35,6 +37,26 @@ test("histories through the etcd API are linearizable, and watches complete and 
     }
   });
   for (const { progress, streams } of watched) assert.ok(progress > 100 && streams > 4);
+});
+
+const unevenRounds =
+  (rounds: number) =>
+  async ({ strike }: Scene): Promise<void> => {
+    for (let round = 0; round < rounds; round++) await strike(unevenFollowers);
+  };
+
+test("R52: histories are linearizable while one follower's way back is long and the other's disk is slow", async (t) => {
+  await checkEtcdHistory(t, unevenRounds(3));
+});
+
+test("R52: a build whose reads ignore what is announced fails that history", async (t) => {
+  const mutant = EARLY_COMMIT_MUTANTS.find(({ name }) => name === "read ignores what is announced");
+  // The copy has no bundle, so its nodes load the patched file.
+  const broken = new PatchedBuild(`unbounded-${process.pid}`, COMMAND_PACKAGES);
+  t.after(() => broken.remove());
+  broken.apply(mutant ?? assert.fail("the mutant is gone"));
+  // The first stale answer ends the rounds. Only a starved machine needs more than one.
+  await refuteEtcdHistory(t, unevenRounds(20), broken.program);
 });
 
 test(`histories are linearizable while some members run ${LAST_RELEASE.version}`, {

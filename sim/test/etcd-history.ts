@@ -21,58 +21,88 @@ export interface Scene {
   strike(fault: Fault): Promise<void>;
 }
 
+type Play = (scene: Scene) => Promise<void>;
+
+/** How the load and the checker report an answer that has missed an earlier one. */
+const STALE_ANSWER =
+  /has revision \d+, after \d+ was seen|s after its (grant|revocation)|"kind":"not-linearizable"/;
+
 /** Runs `play` under load, on a cluster that `program` has formed. Returns what each watcher met. */
 export async function checkEtcdHistory(
   t: TestContext,
-  play: (scene: Scene) => Promise<void>,
+  play: Play,
   program: string = CAUCUS_BIN,
 ): Promise<readonly Watcher["counts"][]> {
-  const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  let watchers: readonly Watcher[] = [];
+  let met: readonly Watcher["counts"][] = [];
   await withCluster({ ...FAULTY_MACHINES, flags: COMPACTION, program }, async (cluster) => {
-    for (const [place, node] of cluster.nodes.entries()) {
-      node.flags = [...node.flags, "--etcd-addr", `${addresses[place]}`];
-    }
-    await Promise.all(cluster.nodes.map((node) => node.kill("SIGTERM")));
-    await Promise.all(cluster.nodes.map((node) => node.start()));
-    const clients = addresses.map(connect);
-    const history = new ClientHistory();
-    watchers = clients.map((_, at) => new Watcher([...clients.slice(at), ...clients.slice(0, at)]));
-    cluster.keepOnFailure("history", () => history.operations());
-    cluster.keepOnFailure("events", () => watchers.map(({ events }) => events));
-    const load = new EtcdLoad(clients, history, watchers);
-    const strike = async (fault: Fault): Promise<void> => {
-      load.round++;
-      await load.progress(100);
-      await fault(cluster, load);
-      await cluster.ready();
-    };
-    try {
-      await play({ cluster, addresses, strike });
-      await load.stop();
-      const client = clients[0] as Client;
-      const last = await eventually(
-        "a last read",
-        async () =>
-          (await attempt(history, { client, number: 0 }, "1/0", { kind: "get" })) ?? false,
-      );
-      for (const watcher of watchers) {
-        await Promise.race([
-          watcher.ended,
-          eventually("all events", () => watcher.revision >= last.revision),
-        ]);
-        assert.deepEqual(watcher.events, watchers[0]?.events);
-        t.diagnostic(`${watcher.events.length} events, ${JSON.stringify(watcher.counts)}`);
-      }
-      t.diagnostic(checkHistory(history, watchers[0]?.events ?? []));
-      t.diagnostic(JSON.stringify(load.counts));
-      for (const [name, count] of Object.entries(load.counts))
-        assert.ok(count > 2 * load.round, `only ${count} answers count as ${name}`);
-    } finally {
-      await Promise.allSettled([load.stop(), ...watchers.map((watcher) => watcher.stop())]);
-      for (const client of clients) client.close();
-    }
+    met = await recordAndCheck(t, cluster, play);
   });
+  return met;
+}
+
+/** Like {@link checkEtcdHistory}, for a broken build: it must give a stale answer, and fail in no other way. */
+export async function refuteEtcdHistory(
+  t: TestContext,
+  play: Play,
+  program: string,
+): Promise<void> {
+  await withCluster({ ...FAULTY_MACHINES, flags: COMPACTION, program }, (cluster) =>
+    assert.rejects(recordAndCheck(t, cluster, play), ({ message }: Error) => {
+      t.diagnostic(message.slice(0, 200));
+      return STALE_ANSWER.test(message);
+    }),
+  );
+}
+
+async function recordAndCheck(
+  t: TestContext,
+  cluster: ProcessCluster,
+  play: Play,
+): Promise<readonly Watcher["counts"][]> {
+  const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  for (const [place, node] of cluster.nodes.entries()) {
+    node.flags = [...node.flags, "--etcd-addr", `${addresses[place]}`];
+  }
+  await Promise.all(cluster.nodes.map((node) => node.kill("SIGTERM")));
+  await Promise.all(cluster.nodes.map((node) => node.start()));
+  const clients = addresses.map(connect);
+  const history = new ClientHistory();
+  const watchers = clients.map(
+    (_, at) => new Watcher([...clients.slice(at), ...clients.slice(0, at)]),
+  );
+  cluster.keepOnFailure("history", () => history.operations());
+  cluster.keepOnFailure("events", () => watchers.map(({ events }) => events));
+  const load = new EtcdLoad(clients, history, watchers);
+  const strike = async (fault: Fault): Promise<void> => {
+    load.round++;
+    await load.progress(100);
+    await fault(cluster, load);
+    await cluster.ready();
+  };
+  try {
+    await play({ cluster, addresses, strike });
+    await load.stop();
+    const client = clients[0] as Client;
+    const last = await eventually(
+      "a last read",
+      async () => (await attempt(history, { client, number: 0 }, "1/0", { kind: "get" })) ?? false,
+    );
+    for (const watcher of watchers) {
+      await Promise.race([
+        watcher.ended,
+        eventually("all events", () => watcher.revision >= last.revision),
+      ]);
+      assert.deepEqual(watcher.events, watchers[0]?.events);
+      t.diagnostic(`${watcher.events.length} events, ${JSON.stringify(watcher.counts)}`);
+    }
+    t.diagnostic(checkHistory(history, watchers[0]?.events ?? []));
+    t.diagnostic(JSON.stringify(load.counts));
+    for (const [name, count] of Object.entries(load.counts))
+      assert.ok(count > 2 * load.round, `only ${count} answers count as ${name}`);
+  } finally {
+    await Promise.allSettled([load.stop(), ...watchers.map((watcher) => watcher.stop())]);
+    for (const client of clients) client.close();
+  }
   return watchers.map(({ counts }) => counts);
 }
 

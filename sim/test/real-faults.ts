@@ -1,4 +1,5 @@
 /** Faults of real processes. They leave all nodes running, but perhaps not ready yet. */
+import { setLags } from "@caucus/cli/internal";
 import { type NodeProcess, type ProcessCluster, setFaults } from "@caucus/cli/testing";
 
 /** Small, so that logs are compacted and nodes that were away catch up from snapshots. */
@@ -88,3 +89,20 @@ async function cutOff(node: NodeProcess, load: Load, writes: number): Promise<vo
   await load.progress(writes);
   await setFaults(node, {});
 }
+
+/**
+ * One follower commits and answers long before the leader hears of it, and the other can't tell the leader sooner.
+ * But it answers heartbeats at once, so only the bound of R52 keeps a read from missing that write. With equal
+ * delays, the acknowledgement would arrive before the read ends. Needs a cluster of `FAULTY_MACHINES`.
+ */
+export const unevenFollowers: Fault = async (cluster, load) => {
+  const leader = await cluster.leader();
+  const followers = cluster.nodes.filter((node) => node !== leader);
+  for (const far of followers) {
+    // A disk that lags by much more would count as behind, and nothing would be announced (R53).
+    for (const node of followers)
+      await setLags(node, node === far ? { sendMs: 150 } : { diskMs: 150 });
+    await load.progress(60);
+  }
+  for (const node of followers) await setLags(node, {});
+};
