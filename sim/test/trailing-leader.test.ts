@@ -3,6 +3,7 @@
  * committed. Virtual time stands still between the two calls, so the leader trails however fast this machine is.
  */
 import assert from "node:assert/strict";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { createToken } from "@caucus/security";
 import type { NodeProcess } from "../src/nodes/node-process.ts";
@@ -95,8 +96,16 @@ test("N345: a token that a follower has revoked still reads locally and renews a
     await cluster.until(ask(admin, `DELETE /api/auth/tokens/${token.id}`));
     return door;
   };
-  const statusOf = async (door: Door, line: string, json?: unknown): Promise<number | undefined> =>
-    (await cluster.until(open(door, line, json))).resume().statusCode;
+  const statusOf = async (
+    door: Door,
+    line: string,
+    json?: unknown,
+  ): Promise<number | undefined> => {
+    const response = await cluster.until(open(door, line, json));
+    // Otherwise the next call may need a new connection, and virtual time runs on during its handshake.
+    await cluster.until(text(response));
+    return response.statusCode;
+  };
   const read = (door: Door): Promise<number | undefined> =>
     statusOf(door, "GET /api/kv/key?consistency=local");
   const renew = (door: Door): Promise<number | undefined> =>
