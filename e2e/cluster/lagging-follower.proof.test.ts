@@ -11,6 +11,8 @@ import { hangAmidWrite, type Scene, stallSecondsOf, withScene } from "./lagging-
 
 /** For so long after its last confirmed read, a member trusts the permissions of a token. */
 const TRUSTED_SECONDS = 10;
+/** For so long, an agent avoids a member in any case. */
+const AVOIDED_SECONDS = 10;
 const PAUSE_MS = 200;
 
 interface Holder {
@@ -22,7 +24,8 @@ interface Holder {
 
 async function holderOf(api: Api, at: Connection, key: string): Promise<Holder> {
   await api.put(at, key);
-  return { api, at, key, lease: await api.grant(at) };
+  // Consul's session needs its node in the registry, and a new member may not have registered yet.
+  return { api, at, key, lease: await eventually("a lease", () => api.grant(at)) };
 }
 
 function holdersAtLeader({ connect, etcd, leader }: Scene): Promise<Holder[]> {
@@ -35,6 +38,24 @@ function holdersAtLeader({ connect, etcd, leader }: Scene): Promise<Holder[]> {
 
 async function readAndRenew({ api, at, key, lease }: Holder): Promise<void> {
   assert.deepEqual(await Promise.all([api.get(at, key), api.renew(at, lease)]), [key, true]);
+}
+
+/** An agent chooses its member at random, so this starts one until it has chosen a follower. */
+async function agentAtFollower({ cluster, connect, followers }: Scene) {
+  const token = await cluster.token("viewer", "cluster:view", "gossip:read");
+  const agent = await cluster.addAgent("edge");
+  for (;;) {
+    const viewer = connect(agent, token);
+    const { node } = await eventually("the agent knows that all members live", async () => {
+      const { members } = await viewer.ask("GET /members");
+      for (const { label } of cluster.members.nodes) assert.equal(members[label].state, "live");
+      return await viewer.ask("GET /api/cluster");
+    });
+    const chosen = followers.find(({ label }) => label === node.id);
+    if (chosen !== undefined) return { agent: connect(agent), chosen };
+    await agent.kill("SIGTERM");
+    await agent.start();
+  }
 }
 
 async function progressOf(leader: NodeProcess, { label }: NodeProcess) {
@@ -59,6 +80,10 @@ async function needsSnapshot(leader: NodeProcess, behind: NodeProcess): Promise<
   });
 }
 
+function silenceOf(leader: NodeProcess, { label }: NodeProcess): Promise<number> {
+  return metric(leader, `caucus_raft_peer_silence_seconds{peer="${label}"}`);
+}
+
 /** Every call must succeed, until the leader has not heard of `failed` for so long. */
 async function serveWithout(
   { leader }: Scene,
@@ -66,10 +91,9 @@ async function serveWithout(
   seconds: number,
   holders: readonly Holder[],
 ): Promise<void> {
-  const silence = `caucus_raft_peer_silence_seconds{peer="${failed.label}"}`;
   const committed = await metric(leader, "caucus_raft_commit_index");
   for (let isOver = false; !isOver; await sleep(PAUSE_MS)) {
-    isOver = !((await metric(leader, silence)) < seconds);
+    isOver = !((await silenceOf(leader, failed)) < seconds);
     await Promise.all(holders.map(readAndRenew));
     assert.equal(await stallSecondsOf(leader), 0);
   }
@@ -93,18 +117,19 @@ test("R53: reads and renewals go on when one follower freezes while the other sl
     await hangAmidWrite(leader, [failing]);
     failing.signal("SIGSTOP");
     await serveWithout(scene, failing, 5, holders);
+    assert.equal((await ask(behind, "/readyz")).status, 503, "H252: agents would return to it");
 
     await setLags(behind, {});
     await eventually("writes go on", () => write(leader, "after", ""));
     assert.equal(await cluster.members.leader([leader, behind]), leader);
   }));
 
-test("R53: with a secret, they go on when one follower is killed while the other's disk hangs behind a compacted log", (t) =>
+test("R53, H252: with a secret, they go on when one follower is killed while the other's disk hangs behind a compacted log", (t) =>
   withScene(t, { hasSecret: true }, async (scene) => {
-    const { cluster, connect, followers, leader } = scene;
-    const [failing, behind] = followers;
+    const { followers, leader } = scene;
     const holders = await holdersAtLeader(scene);
-    const agent = connect(await cluster.addAgent("edge"));
+    const { agent, chosen: behind } = await agentAtFollower(scene);
+    const failing = followers.find((node) => node !== behind) ?? assert.fail();
     const relayed = await eventually("the agent serves", () => holderOf(APIS.own, agent, "agent"));
     await hangAmidWrite(leader, [behind]);
     // A follower is sent 64 appends without an answer, and needs no snapshot for those.
@@ -114,9 +139,13 @@ test("R53: with a secret, they go on when one follower is killed while the other
 
     await hangAmidWrite(leader, [failing]);
     await failing.kill();
-    await serveWithout(scene, failing, TRUSTED_SECONDS + 2, holders);
-    // An agent chooses its member at random, and loses a request each time it tries the one that is behind.
-    await eventually("the agent serves too", () => readAndRenew(relayed));
+    const throughAgent = async (): Promise<void> => {
+      // The agent may lose one read, by which it learns that its member is behind.
+      await APIS.own.get(agent, relayed.key).catch(() => {});
+      const seconds = (await silenceOf(leader, failing)) + AVOIDED_SECONDS + 3;
+      await serveWithout(scene, failing, seconds, [relayed]);
+    };
+    await Promise.all([serveWithout(scene, failing, TRUSTED_SECONDS + 2, holders), throughAgent()]);
 
     await setLags(behind, {});
     await eventually("writes go on", () => write(leader, "after", ""));

@@ -9,7 +9,8 @@ import {
   TRY_ANOTHER_HEADER,
 } from "@caucus/node/internal";
 import { foreignCluster, isForwarded, relayedHeaders } from "../members/forwarded-headers.ts";
-import type { Attempt, MemberPool, PooledMember } from "../members/member-pool.ts";
+import type { Attempt, MemberPool } from "../members/member-pool.ts";
+import type { PooledMember } from "../members/member-source.ts";
 import { isEventStream, type MemberAnswer, relayCall } from "../members/relay-call.ts";
 import { encodeRelayed } from "../members/relay-messages.ts";
 import { type ForwardedRequest, type SendOutcome, sendToMember } from "./send-to-member.ts";

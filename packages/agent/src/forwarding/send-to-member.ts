@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { ASKS_OTHERS_HEADER } from "@caucus/node/internal";
 import { answeredHeaders, forwardedHeaders } from "../members/forwarded-headers.ts";
-import type { PooledMember } from "../members/member-pool.ts";
+import type { PooledMember } from "../members/member-source.ts";
 import type { CallOutcome, MemberAnswer } from "../members/relay-call.ts";
 import type { RelayedRequest } from "../members/relay-messages.ts";
 import { whenConnected } from "../members/when-connected.ts";

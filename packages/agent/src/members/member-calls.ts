@@ -5,7 +5,8 @@ import { AGENT_TOKEN_HEADER, FOR_CONSUL_HEADER } from "@caucus/node/internal";
 import { CLUSTER_HEADER } from "./forwarded-headers.ts";
 import { ANSWERED_MS } from "./gossiped-members.ts";
 import { MemberExchange, type WholeAnswer } from "./member-exchange.ts";
-import type { Attempt, MemberPool, PooledMember } from "./member-pool.ts";
+import type { Attempt, MemberPool } from "./member-pool.ts";
+import type { PooledMember } from "./member-source.ts";
 import { FLEET_FEED } from "./relay-messages.ts";
 
 /**

@@ -4,7 +4,7 @@ import { parse as parseQuery } from "node:querystring";
 import type { Readable } from "node:stream";
 import type { GrpcConnection } from "@caucus/grpc/internal";
 import { forwardedHeaders, relayedHeaders } from "./forwarded-headers.ts";
-import type { PooledMember } from "./member-pool.ts";
+import type { PooledMember } from "./member-source.ts";
 import { relayCall } from "./relay-call.ts";
 import { encodeRelayed, type RelayedQuery } from "./relay-messages.ts";
 import { whenConnected } from "./when-connected.ts";

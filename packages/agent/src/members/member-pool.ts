@@ -7,11 +7,12 @@ import { CLUSTER_SERVER_NAME, type NodeSecurity } from "@caucus/security";
 import { AGENT_PROOF_HEADER, agentProofOf } from "@caucus/security/internal";
 import { type ClusterInSight, clusterInSight } from "./cluster-in-sight.ts";
 import { ListedMembers } from "./listed-members.ts";
-import type { MemberLink, MemberSource, Sighting } from "./member-source.ts";
+import type { MemberLink, MemberSource, PooledMember, Sighting } from "./member-source.ts";
+import { AVOIDED_MS, Recovery } from "./recovery.ts";
 import { RelayLink } from "./relay-link.ts";
 
-/** For how long others are preferred to a member that has failed or is busy. */
-const AVOIDED_MS = 10_000;
+/** What trouble adds to a member's place. Without any, a place is below 2. */
+const PENALTIES = { troubled: 2, unready: 4, failed: 6 } as const;
 /** How many members are tried for one request. */
 const TRIES_MAX = 3;
 /**
@@ -30,19 +31,6 @@ const IDLE_MAX = 64;
 
 type Outcome = CaucusError["outcome"];
 
-/** A member, with the connections to it. */
-export interface PooledMember extends Pick<MemberLink, "forwarding" | "relay" | "request"> {
-  readonly label: number;
-  readonly address: Address;
-  readonly cluster: string | undefined;
-  /** The member's label and address, for messages. */
-  readonly name: string;
-  /** Whether it is avoided, because a call has failed there lately. */
-  readonly hasFailed: boolean;
-  /** V26: whether its address may be out of this agent's reach. Such members come last. */
-  readonly isDoubted: boolean;
-}
-
 /** What has come of asking one member. */
 export type Attempt<Value> =
   | { readonly kind: "answered"; readonly value: Value }
@@ -60,10 +48,18 @@ type Failure = Extract<Attempt<never>, { readonly kind: "failed" }>;
 
 interface Link extends MemberLink {
   readonly connections: Agent;
-  busyUntilMs: number;
+  readonly recovery: Recovery;
   failedUntilMs: number;
   reconnectedMs: number;
   isLost?: boolean;
+}
+
+interface RankedMember extends PooledMember {
+  /** The lowest is preferred. */
+  readonly place: number;
+  /** The part of `place` that is due to trouble. */
+  readonly penalty: number;
+  readonly recovery: Recovery;
 }
 
 /** The members that a node without Raft works with. */
@@ -83,8 +79,8 @@ export class MemberPool {
     lost: undefined,
     present: new Set(),
   };
-  /** Holds until the next look, or until a member is avoided. */
-  #ranked: readonly PooledMember[] | undefined;
+  /** Holds until the next look, or until a member is avoided or probed. */
+  #ranked: readonly RankedMember[] | undefined;
   #isClosed = false;
 
   constructor(source: MemberSource, security: NodeSecurity | undefined, logger: Logger) {
@@ -92,7 +88,10 @@ export class MemberPool {
     this.listed = source instanceof ListedMembers ? source : undefined;
     this.#security = security;
     this.#logger = logger;
-    this.#stopLooking = everySecond(() => this.#look());
+    this.#stopLooking = everySecond(() => {
+      this.#look();
+      this.#probe();
+    });
     this.#look();
   }
 
@@ -118,15 +117,14 @@ export class MemberPool {
     return this.#ranked;
   }
 
-  #rank({ cluster, members }: ClusterInSight): readonly PooledMember[] {
+  #rank({ cluster, members }: ClusterInSight): readonly RankedMember[] {
     const nowMs = performance.now();
     const doubted = this.listed?.doubted(this.#links);
     return members
       .map(({ address, isLive, isSeed = false, label }) => {
-        const { busyUntilMs, failedUntilMs, forwarding, rank, relay, request } =
-          this.#linkTo(address);
+        const { failedUntilMs, forwarding, rank, recovery, relay, request } = this.#linkTo(address);
         const hasFailed = failedUntilMs > nowMs;
-        const penalty = hasFailed ? 4 : busyUntilMs > nowMs ? 2 : 0;
+        const penalty = hasFailed ? PENALTIES.failed : penaltyOf(recovery);
         const place = (rank + Number(isSeed)) / 2 + (isLive ? 0 : 1) + penalty;
         const name = `${isSeed ? "the seed" : `node ${label} at`} ${formatAddress(address)}`;
         const isDoubted = doubted?.has(formatAddress(address)) === true;
@@ -141,9 +139,24 @@ export class MemberPool {
           relay,
           request,
           place,
+          penalty,
+          recovery,
         };
       })
-      .sort((a, b) => byDoubt(a, b) || a.place - b.place);
+      .sort((a, b) => byDoubt(a, b) || byTrouble(a, b) || a.place - b.place);
+  }
+
+  /** H252: probes only the members that would be chosen if they were ready, so a fleet burdens no other. */
+  #probe(): void {
+    this.#ranked ??= this.#rank(this.#sighting.sight);
+    const bestPlace = this.#ranked[0]?.place ?? 0;
+    for (const member of this.#ranked) {
+      const { isDoubted, penalty, place, recovery } = member;
+      if (!recovery.isDue || isDoubted || place - penalty > bestPlace) continue;
+      void recovery.probe(member).then(() => {
+        this.#ranked = undefined;
+      });
+    }
   }
 
   /**
@@ -176,6 +189,7 @@ export class MemberPool {
     const level = this.listed && this.cluster === undefined ? "warn" : "info";
     if (link.failedUntilMs <= nowMs) this.#logger[level](`no answer from ${member.name}: ${why}`);
     link.failedUntilMs = nowMs + AVOIDED_MS;
+    link.recovery.noteTrouble();
     // A NAT that has dropped one connection in silence has probably dropped the idle ones too.
     if (error === undefined) closeIdle(link);
     this.leave(member);
@@ -207,9 +221,9 @@ export class MemberPool {
     this.#linkTo(address).renewedMs = performance.now();
   }
 
-  /** Prefers others to a busy member for a while. It still comes before those that have failed. */
+  /** Prefers others to a busy member until it is ready. It still comes before those that have failed. */
   avoid({ address }: PooledMember): void {
-    this.#linkTo(address).busyUntilMs = performance.now() + AVOIDED_MS;
+    this.#linkTo(address).recovery.noteTrouble();
     this.#ranked = undefined;
   }
 
@@ -309,13 +323,27 @@ export class MemberPool {
       forwarding,
       relay,
       rank: Math.random(),
-      busyUntilMs: 0,
+      recovery: new Recovery(),
       failedUntilMs: 0,
       reconnectedMs: Number.NEGATIVE_INFINITY,
     };
     this.#links.set(text, link);
     return link;
   }
+}
+
+function penaltyOf({ isUnready, troubledMs }: Recovery): number {
+  if (troubledMs === undefined) return 0;
+  return isUnready ? PENALTIES.unready : PENALTIES.troubled;
+}
+
+/**
+ * A member that is not ready may still serve, as a leader whose disk hangs serves reads. So among such
+ * members, the one that has gone longest without trouble comes first.
+ */
+function byTrouble(a: RankedMember, b: RankedMember): number {
+  if (a.penalty !== PENALTIES.unready || b.penalty !== PENALTIES.unready) return 0;
+  return Number(a.recovery.troubledMs) - Number(b.recovery.troubledMs);
 }
 
 /** Puts doubted members last, and among those the one that has failed to connect last. */

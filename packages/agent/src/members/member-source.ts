@@ -16,6 +16,19 @@ export interface MemberLink {
   renewedMs: number;
 }
 
+/** A member, with the connections to it. */
+export interface PooledMember extends Pick<MemberLink, "forwarding" | "relay" | "request"> {
+  readonly label: number;
+  readonly address: Address;
+  readonly cluster: string | undefined;
+  /** The member's label and address, for messages. */
+  readonly name: string;
+  /** Whether it is avoided, because a call has failed there lately. */
+  readonly hasFailed: boolean;
+  /** V26: whether its address may be out of this agent's reach. Such members come last. */
+  readonly isDoubted: boolean;
+}
+
 export interface MemberLinks {
   readonly known: ReadonlyMap<string, MemberLink>;
   to(address: Address): MemberLink;
