@@ -1,4 +1,6 @@
 /** The part of fault-hooks.ts that slows down links and the disk: at random and briefly, or by lasting lags. */
+import { EventEmitter, once } from "node:events";
+import { type FileHandle, open } from "node:fs/promises";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -22,11 +24,13 @@ const cells = new Int32Array(getEnvironmentData(SHARED_AS) as SharedArrayBuffer)
 /** A hung disk lags for 24 days. */
 const HUNG_MS = 2 ** 31 - 1;
 let lags: Lags = {};
+const lagChanges = new EventEmitter().setMaxListeners(0);
 
 export function imposeLags(given: Lags): void {
   lags = given;
   Atomics.store(cells, 2, given.isDiskHung === true ? HUNG_MS : (given.diskMs ?? 0));
   Atomics.notify(cells, 2);
+  lagChanges.emit("change");
 }
 
 export function limitDelays(delayMsMax: number): void {
@@ -106,5 +110,18 @@ export function delayWrites(): void {
     const lagMs = Atomics.load(cells, 2);
     Atomics.wait(cells, 2, lagMs, lagMs);
     post(...given);
+  };
+}
+
+/** A hung disk also holds up the files that the main thread writes, such as the identity file in a handshake. */
+export async function hangSyncs(): Promise<void> {
+  // Node.js does not export the class of file handles.
+  const file = await open(new URL(import.meta.url));
+  const prototype = Object.getPrototypeOf(file) as FileHandle;
+  await file.close();
+  const { sync } = prototype;
+  prototype.sync = async function (this: FileHandle): Promise<void> {
+    while (lags.isDiskHung === true) await once(lagChanges, "change");
+    await sync.call(this);
   };
 }

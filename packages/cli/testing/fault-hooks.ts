@@ -11,6 +11,7 @@ import {
   delayArrivals,
   delayDepartures,
   delayWrites,
+  hangSyncs,
   imposeLags,
   limitDelays,
 } from "./delay-hooks.ts";
@@ -44,6 +45,7 @@ function track(socket: Socket): void {
 
 if (isMainThread) {
   readDelays();
+  await hangSyncs();
   const realNow = Date.now;
   Date.now = () => realNow() + (faults.clockOffsetMs ?? 0);
   // A member connects to nobody but its peers.

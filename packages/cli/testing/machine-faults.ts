@@ -14,7 +14,7 @@ export interface MachineFaults {
 
 /** What stays slow on one machine. The links of a cluster with a secret are not slowed, since TLS bypasses the hooks. */
 export interface Lags {
-  /** No write of the storage completes. */
+  /** No write of the storage completes, not even one of the identity file. */
   readonly isDiskHung?: boolean;
   /** Each write of the storage takes so much longer. */
   readonly diskMs?: number;
