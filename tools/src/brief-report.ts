@@ -34,7 +34,7 @@ export class BriefReport {
     events.on("test:stdout", ({ message }) => this.#print(message));
     events.on("test:stderr", ({ message }) => this.#print(message));
     for await (const _ of events);
-    if (this.#output.isTTY) this.#output.write(CLEAR_LINE);
+    this.#output.write(this.#output.isTTY ? CLEAR_LINE : `${this.#progress()}\n`);
   }
 
   /** The runner holds a file's results back until the files before it have ended, but not this. */
@@ -47,7 +47,9 @@ export class BriefReport {
     const stepOf = (done: number): number => Math.floor((PIPE_STEPS * done) / this.#files);
     const isNewStep = stepOf(this.#filesDone + 1) > stepOf(this.#filesDone);
     this.#filesDone++;
-    this.#print(isNewStep && !this.#output.isTTY ? `${this.#progress()}\n` : "");
+    // Results still arrive after the last file has ended, so the last line waits for them.
+    const hasLine = isNewStep && this.#filesDone < this.#files && !this.#output.isTTY;
+    this.#print(hasLine ? `${this.#progress()}\n` : "");
   }
 
   #print(text: string): void {

@@ -100,7 +100,8 @@ export class Pieces {
         return `${state}: ${sourceOf(file)} on ${commit}${reasons}`;
       }),
     );
-    if (unrun.length > UNRUN_LISTED_MAX) return ended;
+    if (unrun.length > UNRUN_LISTED_MAX)
+      return [`not run: ${unrun.length} files of "${part.name}"`, ...ended];
     return [...unrun.map((file) => `not run: ${sourceOf(file)}`), ...ended];
   }
 

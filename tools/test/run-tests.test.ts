@@ -72,7 +72,7 @@ test("passing files end with 0, totals and the slowest files", () => {
 
 test("outside of CI, a run shows its progress and its failures, and no test that has passed", () => {
   const { output } = runTests("good", "bad");
-  assert.match(output, /^100 % after \d+ s: 2 run, [01] failed$/m);
+  assert.match(output, /^100 % after \d+ s: 2 run, 1 failed$/m);
   assert.match(output, /^✖ breaks\n {2}Error: why\n +at .*bad\.test\.js/m);
   assert.doesNotMatch(output, /holds/);
   const inCi = runWith({ CI: "true" }, "good").output;
@@ -157,6 +157,12 @@ test("a run with --minutes says what is left, and the next goes on there", () =>
   writeTest("piece-2.long", PASSES);
   assert.deepEqual(piece(), [0]);
   assert.deepEqual(piece(), [0, "2", "3"]);
+});
+
+test("a run with --minutes counts the files that are left, if they are too many to list", () => {
+  for (let number = 0; number < 22; number++) writeTest(`many-${number}.long`, PASSES);
+  const { output } = runTests("--long", "--minutes", "0.0001", "--jobs=1", "many-");
+  assert.deepEqual(output.match(/^not run: .*/gm), ['not run: 21 files of "long"']);
 });
 
 test(
