@@ -66,13 +66,17 @@ interface Outgoing {
   waiting: Message[];
 }
 
+interface Question {
+  readonly number: number;
+}
+
 /** A stream from a process that has called this one. */
 interface Incoming {
   readonly caller: StreamEnd;
   readonly disk: DiskInquiry;
   askedMs: number;
-  /** The number of the latest receipt. */
-  asked: number;
+  /** The latest question. Several may have the same number. */
+  question?: Question;
 }
 
 export class VirtualStreams {
@@ -173,7 +177,7 @@ export class VirtualStreams {
     const disk = new DiskInquiry(this.#receipts, key, startCounter, (number) =>
       mayHoldReceipt(calls, contacts?.configuredAddressOf(key), key, to, number),
     );
-    const stream: Incoming = { caller, disk, askedMs: 0, asked: 0 };
+    const stream: Incoming = { caller, disk, askedMs: 0 };
     this.#accepted.set(caller, stream);
     const isAlone = this.#world.scheduler.nowMs - this.#companyMs > COMPANY_MS;
     const isMember = contacts?.configuredAddressOf(key) !== undefined;
@@ -199,30 +203,36 @@ export class VirtualStreams {
         return;
       }
     }
-    const number = fresh ?? stream.asked;
-    stream.asked = number;
+    const question = fresh === undefined ? (stream.question as Question) : { number: fresh };
+    stream.question = question;
     stream.askedMs = scheduler.nowMs;
     const { table } = this.#receipts;
-    this.#to(stream.caller, (streams) => streams.#given(this.#process, stream, number, table));
+    this.#to(stream.caller, (streams) => streams.#given(this.#process, stream, question, table));
   }
 
   /**
    * Handles a receipt. `stream` is the stream on which the giver sent it. The reply names that
    * stream, so that the giver does not mistake it for a reply on a later one.
    */
-  #given(giver: StreamEnd, stream: Incoming, number: number, known: ReceiptBook["table"]): void {
-    void this.#receipts.take(giver.key, number, known).then((before) => {
+  #given(
+    giver: StreamEnd,
+    stream: Incoming,
+    question: Question,
+    known: ReceiptBook["table"],
+  ): void {
+    void this.#receipts.take(giver.key, question.number, known).then((before) => {
       if (before === undefined) return;
       this.#process.enter(() =>
-        this.#to(giver, (streams) => streams.#noted(stream, number, before)),
+        this.#to(giver, (streams) => streams.#noted(stream, question, before)),
       );
     });
   }
 
-  #noted(stream: Incoming, number: number, before: ReceiptBook["held"]): void {
+  #noted(stream: Incoming, question: Question, before: ReceiptBook["held"]): void {
     const { caller } = stream;
-    if (this.#accepted.get(caller) !== stream) return;
-    void stream.disk.answered(number, before).then((answer) => {
+    // A question that was repeated has several replies, where a real stream has one.
+    if (this.#accepted.get(caller) !== stream || stream.question !== question) return;
+    void stream.disk.answered(question.number, before).then((answer) => {
       this.#process.enter(() => {
         if (answer === "old-copy") {
           this.#close(stream);
