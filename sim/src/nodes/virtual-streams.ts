@@ -41,7 +41,9 @@ interface StreamWorld extends World {
 interface StreamOwner {
   readonly calls: NodeCalls;
   readonly handler: NodeCallHandler;
-  readonly contacts: { configuredAddressOf(key: MemberKey): string | undefined } | undefined;
+  readonly contacts:
+    | Record<"configuredAddressOf" | "namedBy", (key: MemberKey) => string | undefined>
+    | undefined;
 }
 
 /** A process at one end of a stream. */
@@ -181,14 +183,17 @@ export class VirtualStreams {
     this.#accepted.set(caller, stream);
     const isAlone = this.#world.scheduler.nowMs - this.#companyMs > COMPANY_MS;
     const isMember = contacts?.configuredAddressOf(key) !== undefined;
-    void mayBelong(calls, handler.identify(), key, { isAlone, isMember }).then((isAdmitted) => {
-      this.#process.enter(() => {
-        if (!isAdmitted) this.#close(stream);
-        else if (this.#accepted.get(caller) === stream) {
-          this.#ask(stream, this.#welcomed.has(key));
-        }
-      });
-    });
+    const addressOf = (other: MemberKey): string | undefined => contacts?.namedBy(other);
+    void mayBelong(calls, handler.identify(), key, { addressOf, isAlone, isMember }).then(
+      (isAdmitted) => {
+        this.#process.enter(() => {
+          if (!isAdmitted) this.#close(stream);
+          else if (this.#accepted.get(caller) === stream) {
+            this.#ask(stream, this.#welcomed.has(key));
+          }
+        });
+      },
+    );
   }
 
   #ask(stream: Incoming, isAnew: boolean): void {

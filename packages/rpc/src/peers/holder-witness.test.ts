@@ -83,3 +83,16 @@ test("T25: each member is asked once, and none but the leader if the answers of 
     assert.deepEqual(asked, expected);
   }
 });
+
+test("T25: a member that has moved is asked where it was last met", async () => {
+  const identify = async (address: string): Promise<Identity> =>
+    address === "moved:1" ? identityOf(C, X, [A, B, C, X]) : assert.fail("nobody");
+  const hearsWith = (addressOf: (key: string) => string | undefined) =>
+    mayBelong({ identify }, identityOf(A, undefined, [A, B, C]), X.key, {
+      addressOf,
+      isAlone: false,
+      isMember: false,
+    });
+  assert.equal(await hearsWith(() => undefined), false);
+  assert.equal(await hearsWith((key) => (key === C.key ? "moved:1" : undefined)), true);
+});

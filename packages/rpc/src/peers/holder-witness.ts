@@ -26,6 +26,13 @@ export async function mayHoldReceipt(
   return answer === undefined || (answer.receipts[holder]?.[giver] ?? 0) >= number;
 }
 
+interface Acquaintance {
+  readonly isAlone: boolean;
+  readonly isMember: boolean;
+  /** @internal Where a member was last met. The configuration of a node that was away may be out of date. */
+  readonly addressOf?: (key: MemberKey) => string | undefined;
+}
+
 /**
  * T25: whether `caller` may belong to this node's cluster. A removed member must still respond at
  * its old address. A caller that this node does not know must be known to the leader. If no
@@ -38,17 +45,19 @@ export async function mayBelong(
   calls: Pick<NodeCalls, "identify">,
   { leader, member, members }: Identity,
   caller: MemberKey,
-  { isAlone, isMember }: { readonly isAlone: boolean; readonly isMember: boolean },
+  { addressOf, isAlone, isMember }: Acquaintance,
 ): Promise<boolean> {
   if (isMember || members.length === 0) return true;
   const known = members.find(({ key }) => key === caller);
   if (known !== undefined) return (await answerOfMember(calls, known)) !== undefined;
   if (leader?.key === member.key) return false;
-  const answer = leader && (await answerOfMember(calls, leader));
+  const ask = ({ key, rpcAddress }: Member): Promise<Identity | undefined> =>
+    answerOfMember(calls, { key, rpcAddress: addressOf?.(key) ?? rpcAddress });
+  const answer = leader && (await ask(leader));
   if (answer !== undefined && answer.leader?.key === leader?.key) return names(answer, caller);
   if (isAlone) return true;
   const others = members.filter(({ key }) => key !== member.key && key !== leader?.key);
-  const answers = await Promise.all(others.map((other) => answerOfMember(calls, other)));
+  const answers = await Promise.all(others.map(ask));
   return [answer, ...answers].some((one) => one !== undefined && names(one, caller));
 }
 

@@ -130,7 +130,8 @@ export class IncomingStream {
     const { from } = caller.header;
     const isMember = registry.configuredAddressOf(from) !== undefined;
     const isAlone = registry.isAloneFor(COMPANY_MS);
-    if (!(await mayBelong(calls, identity, from, { isAlone, isMember }))) {
+    const addressOf = (key: MemberKey): string | undefined => registry.addressOf(key);
+    if (!(await mayBelong(calls, identity, from, { addressOf, isAlone, isMember }))) {
       this.#refuseStranger(from, `key ${from} does not belong to a member of this cluster`);
       return;
     }
