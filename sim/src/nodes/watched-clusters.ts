@@ -125,7 +125,10 @@ export class WatchedClusters {
   }
 
   #anyNode(cluster: ClusterId, dice: Dice): WatchableNode | undefined {
-    const running = this.#running().filter(({ identity }) => identity.cluster === cluster);
+    const all = this.#running().filter(({ identity }) => identity.cluster === cluster);
+    // At rest, a removed member learns nothing, and two long connections to it would outlast the time limit.
+    const removed = this.#isOver ? all.flatMap(({ status }) => status.configuration.removed) : [];
+    const running = all.filter(({ key }) => !removed.includes(key));
     if (running.length === 0) return undefined;
     const process = dice.pick(running);
     return {
