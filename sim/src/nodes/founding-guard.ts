@@ -91,6 +91,11 @@ export class FoundingGuard {
     return missed.length * 2 >= voters.length;
   }
 
+  /** Whether a cluster is so new that it can't do without its founder. */
+  hasYoungCluster(): boolean {
+    return this.#foundings.some((founding) => this.#isYoung(founding));
+  }
+
   /** Whether every new cluster keeps its first entry until other nodes have it. */
   #leavesLog(lost: MemberKey): boolean {
     return !this.#foundings.some(

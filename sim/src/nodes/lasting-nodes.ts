@@ -81,7 +81,7 @@ export class LastingNodes {
       limitMs,
       write,
       reads: holder.hasLease ? { read, renewal: renew } : { read },
-      voterSets: () => guard.voterSets(),
+      voterSets: () => (guard.hasYoungCluster() ? undefined : guard.voterSets()),
       isIntact: (key) => guard.isWhole(key),
       setFull: world.options.hasDiskSpace
         ? ({ key }, isFull) => world.directories.get(key)?.setFull(isFull)
