@@ -19,6 +19,8 @@ export class OpenWatch {
   next: EventPosition;
   /** When it was last told anything; monotonic. */
   toldMs: number;
+  /** N79: whether the last message has told the client why there is no news. */
+  isWarned = false;
   /** What it has read of the history in sequence, since it was last up to date or used the index. */
   replayedBytes = 0;
   #isFull = false;
@@ -44,7 +46,9 @@ export class OpenWatch {
   tell(message: WatchMessage, nowMs: number): SinkState {
     const state = this.#sink.tell(message);
     this.#isFull = state !== "ready";
-    if (state !== "declined") this.toldMs = nowMs;
+    if (state === "declined") return state;
+    this.toldMs = nowMs;
+    this.isWarned = message.kind === "waiting";
     return state;
   }
 

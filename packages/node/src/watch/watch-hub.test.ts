@@ -268,6 +268,16 @@ test("N79: a watch that begins at a node without its cluster is told so at the n
   assert.deepEqual(revisionsOf(client), ["no leader"]);
 });
 
+test("N79: so is a watch that first gets events from the history", () => {
+  const bench = new Bench();
+  bench.put("a");
+  bench.pass(1_000, "no leader");
+  const client = bench.open({ revision: 1 });
+  bench.pass(1_000, "no leader");
+  bench.pass(1_000, "no leader");
+  assert.deepEqual(revisionsOf(client).slice(-2), [2, "no leader"]);
+});
+
 test("a watch from now on begins when the node gets a state", () => {
   const bench = new Bench();
   for (const key of ["a", "b"]) bench.put(key);

@@ -99,9 +99,7 @@ export class WatchHub {
     }
     const { deletes = true, previous = false, puts = true, range, revision } = request;
     const next = beginOf(revision ?? currentRevision(state) + 1);
-    // If this node has no news, the next beat says so.
-    const toldMs = this.#obstacle === undefined ? nowMs() : Number.NEGATIVE_INFINITY;
-    const watch = new OpenWatch({ range, puts, deletes, previous }, next, sink, toldMs);
+    const watch = new OpenWatch({ range, puts, deletes, previous }, next, sink, nowMs());
     this.#open.add(watch);
     if (sink.isOfStranger === true) this.#ofStrangers.add(watch);
     const isPlaced = revision !== undefined || this.#hasState();
@@ -144,10 +142,10 @@ export class WatchHub {
     const isNew = obstacle !== undefined && this.#obstacle === undefined;
     this.#obstacle = obstacle;
     if (this.#parts.nowMs() - this.#indexUsedMs > INDEX_KEPT_MS) this.#index = undefined;
-    const sinceMs = this.#parts.nowMs() - QUIET_MS;
+    const nowMs = this.#parts.nowMs();
     for (const watch of this.#open) {
-      if (isNew) watch.toldMs = Number.NEGATIVE_INFINITY;
-      if (watch.toldMs <= sinceMs) this.#askForMark(watch, 0);
+      if (isNew) watch.isWarned = false;
+      if (this.#isDue(watch, nowMs)) this.#askForMark(watch, 0);
     }
   }
 
@@ -296,10 +294,14 @@ export class WatchHub {
     }
   }
 
+  #isDue({ isWarned, toldMs }: OpenWatch, nowMs: number): boolean {
+    return toldMs <= nowMs - QUIET_MS || (this.#obstacle !== undefined && !isWarned);
+  }
+
   /** `wanted`: the revision that the mark must have, unless the watch has been quiet for long. */
   #giveMark(watch: OpenWatch, wanted: number, latest: number): void {
     const nowMs = this.#parts.nowMs();
-    const isDue = watch.toldMs <= nowMs - QUIET_MS;
+    const isDue = this.#isDue(watch, nowMs);
     const own = watch.next.revision - 1;
     const revision = this.#tip.has(watch) ? Math.max(own, this.#tip.passed) : own;
     const reason = this.#unplaced.has(watch)
