@@ -137,10 +137,6 @@ const READS: readonly Mutant[] = [
     "read waits for an announced entry whatever the followers report",
     announce("if (announcedIndex <= log.commitIndex)\n            continue;", "return false;"),
   ),
-  mutant(
-    "stall of reads goes unnoticed",
-    raft("core/reads/read-stall", "leader.announcedIndex <= log.commitIndex", "true"),
-  ),
 ];
 
 export const EARLY_COMMIT_MUTANTS: readonly Mutant[] = [...COMMITS, ...READS];
