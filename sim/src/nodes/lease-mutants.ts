@@ -66,10 +66,6 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     ),
   ),
   mutant(
-    "stall of reads goes unnoticed",
-    raft("core/reads/read-stall", "leader.announcedIndex <= log.commitIndex", "true"),
-  ),
-  mutant(
     "lease runs out while reads stall",
     node("leases/lease-time", "return clockMs - this.#pausedMs;", "return clockMs;"),
   ),

@@ -8,6 +8,7 @@ import { WATCH_MUTANTS } from "./watch-mutants.ts";
 
 const kv = patchesOf("kv");
 const node = patchesOf("node");
+const raft = patchesOf("raft");
 
 const PROMISES: readonly Mutant[] = [
   mutant(
@@ -288,7 +289,26 @@ const RIVALS: readonly Mutant[] = [
   ),
 ];
 
+/** Those of Raft are here too, because reads stall far more often in the runs of whole nodes. */
 const LASTING: readonly Mutant[] = [
+  // This is the rule of 0.8.0, which sees no lag outside of the state `replicate`.
+  mutant(
+    "announced beside a follower that is far behind",
+    raft(
+      "core/replication/announce",
+      'progress.storedIndex() < overdueIndex || progress.kind === "snapshot"',
+      "false",
+    ),
+    raft(
+      "core/replication/announce",
+      "nowMs - progress.lastContactMs >= config.electionTimeoutMs",
+      "!isHeard(raft, progress)",
+    ),
+  ),
+  mutant(
+    "stall of reads goes unnoticed",
+    raft("core/reads/read-stall", "leader.announcedIndex <= log.commitIndex", "true"),
+  ),
   mutant(
     "hung leader keeps a majority apart",
     node("upkeep/leadership/hung-leader", "raft.driver.stepDown();", ""),

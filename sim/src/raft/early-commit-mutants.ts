@@ -33,15 +33,6 @@ const COMMITS: readonly Mutant[] = [
     "announced to a silent member",
     announce("!isHeard(raft, progress) || hasLagging", "hasLagging"),
   ),
-  // This is the rule of 0.8.0, which sees no lag outside of the state `replicate`.
-  mutant(
-    "announced beside a follower that is far behind",
-    announce('progress.storedIndex() < overdueIndex || progress.kind === "snapshot"', "false"),
-    announce(
-      "nowMs - progress.lastContactMs >= config.electionTimeoutMs",
-      "!isHeard(raft, progress)",
-    ),
-  ),
   mutant("announced beside a stuck follower", announce(" || hasLaggingVoter(raft, leader))", ")")),
   mutant(
     "committed early before the follower's disk has it",

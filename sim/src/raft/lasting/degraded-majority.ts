@@ -1,6 +1,7 @@
 import { chooseMinority, LastingFaults } from "./lasting-faults.ts";
 import {
   askAll,
+  FAILURES,
   type LastingMachine,
   type LastingNode,
   type LastingWorld,
@@ -15,6 +16,11 @@ const PROPERTY = "R53: Reads Need No Disk Of A Follower";
  * together and far apart.
  */
 const STRIKES_TIMEOUTS: readonly number[] = [0.2, 1.5, 5, 5];
+/**
+ * Only among three voters is anything announced. In this share of their runs, one follower degrades first, and the
+ * other fails either just afterwards or once the leader can know of it, after so many election timeouts.
+ */
+const STAGED = { rate: 0.7, afterTimeouts: [0.05, 1.9] } as const;
 /** Often enough that one write is announced to a follower which has just failed, in election timeouts. */
 const WRITE_EVERY_TIMEOUTS = 0.15;
 
@@ -54,10 +60,14 @@ function* strikeAmongWrites(
   minority: readonly LastingMachine[],
 ): Phase {
   const { answerMs, counters, dice, electionTimeoutMs, scheduler } = world;
-  const spanMs = dice.pick(STRIKES_TIMEOUTS) * electionTimeoutMs;
+  const isStaged = followers.length === 2 && minority.length === 1 && dice.chance(STAGED.rate);
+  const spanMs = dice.pick(isStaged ? STAGED.afterTimeouts : STRIKES_TIMEOUTS) * electionTimeoutMs;
   for (const machine of followers) {
-    scheduler.after(dice.uniform(0, spanMs), () => {
-      if (minority.includes(machine)) return faults.strike(machine, faults.drawFault());
+    const isMinor = minority.includes(machine);
+    const stagedMs = isMinor ? spanMs : 0;
+    scheduler.after(isStaged ? stagedMs : dice.uniform(0, spanMs), () => {
+      if (isMinor)
+        return faults.strike(machine, isStaged ? dice.pick(FAILURES) : faults.drawFault());
       const fault = faults.drawDegradation();
       counters.add(`majority is ${fault}`);
       faults.strike(machine, fault);
