@@ -1,3 +1,4 @@
+/** The second phase of lasting faults: the majority of a serving leader stops storing entries. */
 import { chooseMinority, LastingFaults } from "./lasting-faults.ts";
 import {
   askAll,
