@@ -77,9 +77,9 @@ test("R56: where all disks stall, each hand-over doubles the threshold, up to fo
   write(cluster, 100);
   const timeouts = Array.from({ length: 6 }, () => hangUntilHandOver(cluster));
   assert.deepEqual([...timeouts.slice(0, 2), ...timeouts.slice(3)], [1, 2, 4, 4, 4]);
-  cluster.run(65_000);
+  cluster.run(605_000);
   assert.equal(hangUntilHandOver(cluster), 2);
-  cluster.run(125_000);
+  cluster.run(1_205_000);
   assert.equal(hangUntilHandOver(cluster), 1);
 });
 

@@ -1,8 +1,11 @@
 import type { RaftConfig } from "../raft-config.ts";
 
 const DOUBLINGS_MAX = 2;
-/** A hang counts as recent for so many times `diskTimeoutMs`, which is a minute by default. */
-const RECENT_TIMEOUTS = 100;
+/**
+ * A hang counts as recent for so many times `diskTimeoutMs`, which is ten minutes by default. Under a bulk load, one
+ * member's stalls can be minutes apart.
+ */
+const RECENT_TIMEOUTS = 1_000;
 
 /**
  * R56: how long this member's disk may hang before it hands over leadership. Under a bulk load, all disks stall in
