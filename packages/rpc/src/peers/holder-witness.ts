@@ -45,8 +45,9 @@ export async function mayBelong(
   calls: Pick<NodeCalls, "identify">,
   { leader, member, members }: Identity,
   caller: MemberKey,
-  { addressOf, isAlone, isMember }: Acquaintance,
+  acquaintance: Acquaintance,
 ): Promise<boolean> {
+  const { addressOf, isAlone, isMember } = acquaintance;
   if (isMember || members.length === 0) return true;
   const known = members.find(({ key }) => key === caller);
   if (known !== undefined) return (await answerOfMember(calls, known)) !== undefined;
