@@ -27,6 +27,12 @@ import { NOT_UTF8, plain, RocksIterator, rowsOf, textRowsOf } from "./rocks-iter
 const BLOCK_BYTES: number = 16 * 1024;
 
 /**
+ * One flush, and two compactions. With one, a long compaction of the state would let the log's column reach 20 files
+ * at level 0, where RocksDB slows every write down. It starts the second only when it has fallen behind.
+ */
+const BACKGROUND_JOBS = 3;
+
+/**
  * Small memtables also keep the write-ahead log small, because RocksDB deletes that log once both
  * columns have been flushed. Opening the database replays it. The binding's own option for limiting
  * the write-ahead log does not help: it sets a different field.
@@ -43,7 +49,7 @@ function openOptions(bufferBytes: number): object {
   return {
     createIfMissing: true,
     walCompression: false,
-    parallelism: 1,
+    parallelism: BACKGROUND_JOBS,
     columns: {
       // Unused, but the largest memtable decides how much is allocated for the write-ahead log.
       default: buffered,
