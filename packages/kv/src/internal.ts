@@ -19,8 +19,9 @@ export { readHandOver, readPlacements, zoneProblem } from "./core/autopilot-comm
 export { exportedEntry, isNeededToExport, modRevisionOf } from "./core/backup/exported-state.ts";
 export { importCommand } from "./core/backup/imported-state.ts";
 export { isNeededToRead } from "./core/backup/needed-records.ts";
-export { skippedNumber } from "./core/backup/restored-state.ts";
+export { finishSlice, skippedNumber } from "./core/backup/restored-state.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
+export { encodeSliced } from "./core/command-codec.ts";
 export { keysOf, readConsulTxn } from "./core/consul/execute-consul-txn.ts";
 export { lockDelayMsOf, lockDelaysEndMs } from "./core/consul/lock-delays.ts";
 export {
@@ -30,6 +31,21 @@ export {
   type SessionLease,
   sessionsAfter,
 } from "./core/consul/session-records.ts";
+export {
+  checkLeasePassed,
+  checkPassed,
+  completeRevision,
+  DeletionInTheWay,
+  deletionIn,
+  hasEndedWithKey,
+  isBeingDeleted,
+  isLosingKeys,
+  isWithinReach,
+  openDeletion,
+} from "./core/deletions/open-deletion.ts";
+export { resultOfDeletion } from "./core/deletions/sliced-deletion.ts";
+export { mayBeSliced } from "./core/deletions/slicing.ts";
+export { stateBefore } from "./core/deletions/state-before.ts";
 export { EventIndex, type FoundEvents } from "./core/history/event-index.ts";
 export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { type EventPlace, eventRows, eventsIn } from "./core/history/history.ts";
@@ -65,6 +81,7 @@ export {
 } from "./core/registry/validate-registry.ts";
 export { estimateDeletion, isBulkDeletion, mayEndSessions } from "./core/space/bulk-deletions.ts";
 export { isSpaceRefusal, SpaceMeter, UNMETERED_KEYS } from "./core/space/space-meter.ts";
+export { readSpaceUse } from "./core/space/space-use.ts";
 export {
   deadKeptMs,
   NEARLY_FULL_RATIO,
@@ -72,7 +89,6 @@ export {
   readTableUsage,
   type TableUsage,
 } from "./core/space/table-usage.ts";
-export { readSpaceUse } from "./core/space/within-space.ts";
 export {
   type Subjects,
   subjectOfLeaseTime,
@@ -118,6 +134,7 @@ export {
   onlyReads,
   type RestrictedTxn,
 } from "./model/consul-command.ts";
+export type { Deferral, OpenDeletion, Slicing } from "./model/deletion.ts";
 export { eventsKey, isDataKey, isLargeValueKey } from "./model/key-layout.ts";
 export { commonPart, covers, isInside, partsWithin } from "./model/key-range.ts";
 export { MEMBER_OWNER, spellingOf } from "./model/registry-record.ts";

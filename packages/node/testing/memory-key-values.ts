@@ -3,6 +3,8 @@ import { CaucusError } from "@caucus/base";
 import {
   type Command,
   currentRevision,
+  decodeCommand,
+  encodeCommand,
   encodeEnvelope,
   type KeyRange,
   KNOWN_STATE_LEVEL,
@@ -69,6 +71,7 @@ import {
   readResult,
   transactResult,
 } from "../src/requests/commands.ts";
+import { DeletionWaits } from "../src/requests/deletion-waits.ts";
 import { LongReads } from "../src/requests/long-reads.ts";
 import { SessionWaits } from "../src/requests/session-waits.ts";
 import type { StoreParts } from "../src/requests/store.ts";
@@ -237,8 +240,11 @@ export class MemoryKeyValues implements KeyValues, Leases {
   /** Callers take the real paths of reads and writes, on which nothing has to wait. */
   #storeParts({ clock, signal }: Pick<StoreParts, "clock" | "signal">): StoreParts {
     const base = { ...AT_ONCE, clock, signal, state: this.#state, deadlines: new Deadlines(0) };
-    const submit: WriteRouter["submit"] = ({ data, principal }, done) => {
+    const submit: WriteRouter["submit"] = ({ data: given, principal }, done) => {
       try {
+        // Nobody would propose slices here, so a large range is deleted at once.
+        const { command, session } = decodeCommand(given);
+        const data = encodeCommand(command, session);
         const written = this.#applyEntry((nowMs) =>
           wrapCommand(data, { leaderTimeMs: 0, elapsedMs: nowMs, dateMs: nowMs }, principal),
         );
@@ -254,6 +260,8 @@ export class MemoryKeyValues implements KeyValues, Leases {
       stalls: { arrivedMs: clock.monotonicMs },
       barrier: { pass: (_options, _trace, _deadlineMs, done) => done() },
       longReads: new LongReads({ ...base, require: () => member }),
+      deletionWaits: new DeletionWaits(base),
+      knowsLeader: () => true,
       sessionWaits: new SessionWaits(base),
       openView: () => this.#views.open(),
       watch: (request, sink) => this.watch(request, sink),

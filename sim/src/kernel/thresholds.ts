@@ -23,6 +23,8 @@ export function lowThresholds(seed: number): Thresholds {
       narrowRows: dice.pick([1, 8, 47]),
       bytesMax: dice.pick([2_000, 20_000]),
     },
+    unslicedKeysMax: dice.pick([1, 2, 4]),
+    sliceKeys: dice.pick([1, 1, 2]),
   };
 }
 

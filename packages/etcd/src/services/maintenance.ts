@@ -105,6 +105,7 @@ async function hashHistory(
 ): Promise<{ header: Header; hash: number; compactRevision: bigint; hashRevision: bigint }> {
   const now = await caller.keyValues.history({
     consistency: "local",
+    needsAllKeys: true,
     ...(revision && { revision }),
   });
   const span = { oldest: now.oldestRevision, latest: revision ?? now.revision };

@@ -11,6 +11,7 @@ import {
 import {
   AUTH_RECORDS_MAX,
   exportedEntry,
+  isBeingDeleted,
   readConsulHead,
   readConsulSession,
   readThrottles,
@@ -78,6 +79,7 @@ export class EtcdSnapshot {
     let [revision, place] = [0, 0];
     for (const stored of keys) {
       const entry = exportedEntry(this.#state, stored);
+      if (isBeingDeleted(this.#state, entry.key)) continue;
       const { consul, modRevision } = entry.record;
       if (consul?.holder) {
         if (readConsulSession(this.#state, consul.holder)?.consulSession.behavior !== "release") {

@@ -2,6 +2,7 @@
  * Applies one committed command. The result depends only on the state and the entry's bytes, so all
  * replicas stay identical. Every check that can refuse a command runs before its first change.
  */
+
 import { DecodeError, finishSteps, type Steps } from "@caucus/base";
 import type { LeaderStamps } from "../model/command.ts";
 import type { CommandResult } from "../model/result.ts";
@@ -15,8 +16,10 @@ import { fingerprint } from "../wire/session-codec.ts";
 import { authorize } from "./auth/authorize.ts";
 import { permissionsOf } from "./auth/permissions.ts";
 import { commandBody, decodeCommand, levelOfCommand, type TaggedCommand } from "./command-codec.ts";
-import type { Executed } from "./command-type.ts";
-import { requiredPermissions, validateCommand, validateSessionTag } from "./commands.ts";
+import type { Executed, Execution } from "./command-type.ts";
+import { isGuarded, requiredPermissions, validateCommand, validateSessionTag } from "./commands.ts";
+import { executeGuarded } from "./deletions/deletion-guard.ts";
+import { allowSlicing } from "./deletions/slicing.ts";
 import { dropDates } from "./history/revision-dates.ts";
 import { describeUnknownLevel, whatHoldsLevel } from "./level-commands.ts";
 import { levelOfPrincipal } from "./newer-content.ts";
@@ -124,7 +127,7 @@ function applyDecoded(
   { bytes, principal, stamps, tagged }: DecodedEntry,
   knownLevel: number,
 ): ApplyOutcome | Steps<ApplyOutcome> {
-  const { command, session: tag } = tagged;
+  const { command, session: tag, slicing } = tagged;
   const counters = sweepSessions(state, advanceTime(before, stamps));
   if (counters.dateMs < before.dateMs) dropDates(state, counters);
   const problem =
@@ -156,12 +159,20 @@ function applyDecoded(
     return { kind: "applied", result: decision.result };
   }
   const conclude = ({ counters: after, result }: Executed): ApplyOutcome => {
-    if (tag && decision) remember(state, tag, decision.session, request, result);
+    // K192: a request that has changed nothing will come again.
+    const isOpen = result.kind === "refused" && (result.deferral?.cause ?? "begun") !== "begun";
+    if (tag && decision && !isOpen) remember(state, tag, decision.session, request, result);
     finish(state, before, after);
     return { kind: "applied", result };
   };
   state.user = (principal && permissionsOf(view, principal)?.user) ?? "";
-  const execution = executeWithinSpace(state, counters, { command, principal, required }, stamps);
+  state.slicing = slicing && allowSlicing(state, slicing, stamps, tag);
+  const execute = (on: PendingState): Execution =>
+    executeWithinSpace(on, counters, { command, principal, required }, stamps);
+  const execution =
+    counters.deletion !== undefined && isGuarded(command)
+      ? executeGuarded(state, counters, required, execute)
+      : execute(state);
   return "result" in execution ? conclude(execution) : concludeInSteps(execution, conclude);
 }
 
@@ -186,6 +197,7 @@ function haveChanged(before: StateCounters, after: StateCounters): boolean {
     after.lastSession !== before.lastSession ||
     after.history !== before.history ||
     after.leases !== before.leases ||
-    after.auth !== before.auth
+    after.auth !== before.auth ||
+    after.deletion !== before.deletion
   );
 }

@@ -2,9 +2,12 @@
  * Encodes and decodes commands (see docs/wire/kv.md). A follower forwards the bytes of
  * `encodeCommand` to the leader, which makes a log entry of them (see envelope-codec.ts).
  */
+
 import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
 import type { Command, CommandEnvelope, SessionTag } from "../model/command.ts";
-import { KNOWN_STATE_LEVEL } from "../model/state-level.ts";
+import type { Slicing } from "../model/deletion.ts";
+import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
+import { SLICING } from "../wire/deletion-codec.ts";
 import { wrapCommand } from "../wire/envelope-codec.ts";
 import { readFormatVersion } from "../wire/field-codec.ts";
 import { encodePrincipal } from "../wire/principal-codec.ts";
@@ -16,6 +19,7 @@ import {
   wireFormOf,
   writeCommand,
 } from "./commands.ts";
+import { sliceProblem } from "./deletions/sliced-deletion.ts";
 import { describeUnknownLevel } from "./level-commands.ts";
 import { newerContentOf } from "./newer-content.ts";
 
@@ -26,23 +30,40 @@ import { newerContentOf } from "./newer-content.ts";
 const COMMAND_FORMAT: number = KNOWN_STATE_LEVEL + 1;
 /** The commands up to this number have format 1. */
 const FORMAT_1_NUMBER_MAX = 9;
+const SLICED_FORMAT: number = STATE_LEVEL.slicedDeletions + 1;
+
+/** The flags that say what stands before the command. */
+const HAS_SESSION = 1;
+const HAS_SLICING = 2;
 
 /** A command and, if it has one, the session tag that makes it exactly-once. */
 export interface TaggedCommand {
   readonly command: Command;
   readonly session: SessionTag | undefined;
+  /** @internal */
+  readonly slicing?: Slicing;
 }
 
 /** Encodes a command in the form that is sent to the leader. Call `validateCommand` first. */
 export function encodeCommand(command: Command, session?: SessionTag): Uint8Array {
+  return encodeSliced(command, session, undefined);
+}
+
+/** @internal Like {@link encodeCommand}. With `slicing`, the command needs state level 14. */
+export function encodeSliced(
+  command: Command,
+  session: SessionTag | undefined,
+  slicing: Slicing | undefined,
+): Uint8Array {
   const writer = ByteWriter.pooled(32 + likelyBytes(command));
-  writer.u8(formatOf(command));
-  writer.boolean(session !== undefined);
+  writer.u8(Math.max(formatOf(command), slicing ? SLICED_FORMAT : 0));
+  writer.u8((session ? HAS_SESSION : 0) | (slicing ? HAS_SLICING : 0));
   if (session !== undefined) {
     writer.varint(session.session);
     writer.varint(session.sequence);
     writer.varint(session.lowestUnanswered);
   }
+  if (slicing !== undefined) SLICING.write(writer, slicing);
   writeCommand(writer, command);
   return writer.finish();
 }
@@ -73,14 +94,14 @@ export function encodeEnvelope(envelope: CommandEnvelope): Uint8Array {
  */
 export function decodeCommand(bytes: Uint8Array): TaggedCommand {
   const reader = new ByteReader(bytes);
-  const session = readSessionTag(reader);
+  const { session, slicing } = readHead(reader);
   const command = codecOf(reader.u8()).read(reader);
   reader.end();
   // Otherwise this build would execute what an older member can't read.
   if (formatOf(command) - 1 > levelOfCommand(bytes)) {
     throw new DecodeError(`${command.kind} must have format ${formatOf(command)}, not ${bytes[0]}`);
   }
-  return { command, session };
+  return slicing === undefined ? { command, session } : { command, session, slicing };
 }
 
 /**
@@ -103,17 +124,17 @@ export function encodedCommandProblem(bytes: Uint8Array, knownLevel: number): st
   }
 }
 
-/** Returns the encoded command without its session tag, as a view. */
+/** Returns the encoded command without its session tag and its slicing, as a view. */
 export function commandBody(command: Uint8Array): Uint8Array {
   const reader = new ByteReader(command);
-  readSessionTag(reader);
+  readHead(reader);
   return reader.raw(reader.remaining);
 }
 
 /** Returns the lease that an encoded command revokes, if any. The command must be valid. */
 export function leaseEndedBy(bytes: Uint8Array): bigint | undefined {
   const reader = new ByteReader(bytes);
-  readSessionTag(reader);
+  readHead(reader);
   if (!mayEndLease(reader.u8())) return undefined;
   const { command } = decodeCommand(bytes);
   const inner = command.kind === "fenced" ? command.command : command;
@@ -133,9 +154,19 @@ function formatOf(command: Command): number {
   return newer === undefined ? format : newer.level + 1;
 }
 
-function readSessionTag(reader: ByteReader): SessionTag | undefined {
-  readFormatVersion(reader, "command", COMMAND_FORMAT);
-  return reader.boolean()
-    ? { session: reader.varint(), sequence: reader.varint(), lowestUnanswered: reader.varint() }
-    : undefined;
+function readHead(reader: ByteReader): {
+  readonly session: SessionTag | undefined;
+  readonly slicing: Slicing | undefined;
+} {
+  const format = readFormatVersion(reader, "command", COMMAND_FORMAT);
+  const flags = format < SLICED_FORMAT ? Number(reader.boolean()) : reader.u8();
+  if (flags > HAS_SESSION + HAS_SLICING) throw new DecodeError(`a command has the flags ${flags}`);
+  const session =
+    (flags & HAS_SESSION) === 0
+      ? undefined
+      : { session: reader.varint(), sequence: reader.varint(), lowestUnanswered: reader.varint() };
+  const slicing = (flags & HAS_SLICING) === 0 ? undefined : SLICING.read(reader);
+  const problem = slicing && sliceProblem(slicing.keysMax);
+  if (problem !== undefined) throw new DecodeError(problem);
+  return { session, slicing };
 }

@@ -28,6 +28,8 @@ export interface CommandType<C> extends CommandFormat<C> {
   readonly variant?: CommandFormat<C> & { isFor(command: C): boolean };
   /** The command can neither belong to a session nor name a lock. */
   readonly isStandalone?: true;
+  /** The command never waits for an open deletion, and takes care of that deletion's keys itself. */
+  readonly isUnguarded?: true;
   /** Why the command is invalid at this state level: the field, its size, and what is allowed. */
   problem(command: C, level: number): string | undefined;
   /** K81: never depends on the keys, so a refusal tells nothing about them. */

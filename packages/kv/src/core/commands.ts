@@ -28,6 +28,7 @@ import {
   inSteps,
 } from "./command-type.ts";
 import { CONSUL_COMMANDS } from "./consul/consul-commands.ts";
+import { DELETION_COMMANDS } from "./deletions/sliced-deletion.ts";
 import { HISTORY_COMMANDS } from "./history/history-commands.ts";
 import { KEY_COMMANDS } from "./keys/key-commands.ts";
 import { LEASE_COMMANDS } from "./leases/lease-commands.ts";
@@ -71,6 +72,7 @@ const FENCED: CommandType<FencedCommand> = {
 
 const TYPES: CommandFamily<Command> = {
   ...KEY_COMMANDS,
+  ...DELETION_COMMANDS,
   ...LEASE_COMMANDS,
   ...LOCK_COMMANDS,
   ...HISTORY_COMMANDS,
@@ -170,6 +172,11 @@ export function requiredPermissions(
 export function needsDiskSpace(command: Command): boolean {
   const needs = typeOf(command).needsDiskSpace;
   return typeof needs === "boolean" ? needs : needs(command);
+}
+
+/** Whether the command waits if it touches an open deletion. */
+export function isGuarded(command: Command): boolean {
+  return typeOf(command).isUnguarded !== true;
 }
 
 /** `apply.ts` has already validated and admitted the command. */

@@ -16,6 +16,20 @@ import { THRESHOLDS } from "../model/thresholds.ts";
 import { countersIn, countersRecord } from "../wire/state-codec.ts";
 import type { SpaceMeter } from "./space/space-meter.ts";
 
+/** @internal What the entry that is being applied allows a large range. `session` is 0 without one. */
+export interface AllowedSlicing {
+  readonly keysMax: number;
+  readonly mustCount: boolean;
+  readonly session: number;
+  readonly sequence: number;
+}
+
+/** @internal Is told of each read, and may throw. */
+export interface ReadGuard {
+  got(key: Uint8Array, value: Uint8Array | undefined): void;
+  scans(range: KeyRange): void;
+}
+
 /**
  * Collects changes on top of a reader. Reads see them at once, and the store receives them in a
  * single write. Call `clear` after each StateStore.write.
@@ -25,6 +39,10 @@ export class PendingState implements StateReader {
   meter: SpaceMeter | undefined;
   /** @internal K170: who has asked for the command that is being applied; empty if nobody is named. */
   user: string;
+  /** @internal K190: undefined unless the command that is being applied may be sliced. */
+  slicing: AllowedSlicing | undefined;
+  /** @internal K191. Copies of this state need none, because they read through it. */
+  guard: ReadGuard | undefined;
   readonly #base: StateReader;
   #changes: ChangeMap | PackedChanges = new ChangeMap();
   /** What the reader has for the keys of every `prefetch`. */
@@ -43,6 +61,7 @@ export class PendingState implements StateReader {
     this.#base = base;
     this.meter = base instanceof PendingState ? base.meter : undefined;
     this.user = base instanceof PendingState ? base.user : "";
+    this.slicing = base instanceof PendingState ? base.slicing : undefined;
     this.#isHistoryAhead = base instanceof PendingState ? base.#isHistoryAhead : isHistoryAhead;
   }
 
@@ -80,6 +99,7 @@ export class PendingState implements StateReader {
 
   get(key: Uint8Array, text: string = latin1(key)): Uint8Array | undefined {
     const value = this.#get(key, text);
+    this.guard?.got(key, value);
     this.#count(key, value);
     return value;
   }
@@ -103,6 +123,7 @@ export class PendingState implements StateReader {
       const change = this.#changes.get(key, texts[at]);
       if (change !== undefined) values.push(change.value);
       else values.push(stored === undefined ? this.#base.get(key, texts[at]) : stored[at]);
+      this.guard?.got(key, values[at]);
       this.#count(key, values[at]);
     }
     return values;
@@ -123,6 +144,7 @@ export class PendingState implements StateReader {
   }
 
   scan(range: StateRange): readonly StateRecord[] {
+    this.guard?.scans(range);
     if (this.changeSet().size === 0) return this.#scanBase(range);
     return scanThrough(this.#pass(range), (part) => this.#scanBase(part), range);
   }
@@ -184,6 +206,7 @@ export class PendingState implements StateReader {
   /** Forgets the changes, and all that was read. Call this once the reader has the changes. */
   clear(): void {
     this.#changes = new ChangeMap();
+    this.slicing = undefined;
     this.#prefetched = undefined;
     this.#counters = undefined;
     this.#hasNewCounters = false;

@@ -113,6 +113,21 @@ export function remember(
   writeSession(state, id, { ...session, answers });
 }
 
+/** Stores the final result of a command that was answered with a deferral, unless its client has left it behind. */
+export function replaceAnswer(
+  state: PendingState,
+  id: number,
+  sequence: number,
+  result: CommandResult,
+): void {
+  const session = readSession(state, id);
+  const answer = session?.answers.get(sequence);
+  if (session === undefined || answer === undefined) return;
+  const answers = new Map(session.answers).set(sequence, { ...answer, result: EXECUTED });
+  const tag = { session: id, sequence, lowestUnanswered: session.lowestUnanswered };
+  remember(state, tag, { ...session, answers }, answer.request, result);
+}
+
 export const SESSION_COMMANDS: CommandFamily<OpenSession | CloseSession> = {
   "open-session": {
     number: 9,

@@ -70,6 +70,7 @@ type KindWithoutSubjects =
   | "proclaim"
   | "compact"
   | "sweep-history"
+  | "continue-deletion"
   | "set-retention"
   | "open-session"
   | "close-session"

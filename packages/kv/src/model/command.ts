@@ -1,5 +1,6 @@
 import type { AuthCommand } from "./auth-command.ts";
 import type { ConsulCommand } from "./consul-command.ts";
+import type { ContinueDeletion } from "./deletion.ts";
 import type { LeaseCommand } from "./lease-command.ts";
 import type { FencingToken, LockCommand } from "./lock-command.ts";
 import type { RegistryCommand } from "./registry-command.ts";
@@ -28,6 +29,7 @@ export type Command =
   | RaiseStateLevel
   | Compact
   | SweepHistory
+  | ContinueDeletion
   | SetRetention
   | SetBackupStatus
   | SetClientAddress

@@ -14,7 +14,7 @@
  * | `h` | the name of a user | Holdings |
  * | `k` | lease, 8 bytes big-endian, and the user's key | empty: the key is attached to the lease |
  * | `l` | lease, 8 bytes big-endian | LeaseRecord |
- * | `m` | a name | applied position, configuration, counters, membership policy, level reports, quotas, throttles, backups, origins, client addresses, ConsulHead |
+ * | `m` | a name | applied position, configuration, counters, membership policy, level reports, quotas, throttles, backups, origins, client addresses, ConsulHead, results of deletions |
  * | `n` | label, 8 bytes big-endian | address of a node |
  * | `p` | lease, 8 bytes big-endian, and the name of a lock | PlaceRecord |
  * | `q` | the name of a lock | QueueRecord |
@@ -109,6 +109,7 @@ export const CLIENT_ADDRESSES_KEY: Uint8Array = metaKey("client-addresses");
 export const CONFIGURATION_KEY: Uint8Array = metaKey("configuration");
 export const CONSUL_KEY: Uint8Array = metaKey("consul");
 export const COUNTERS_KEY: Uint8Array = metaKey("counters");
+export const DELETIONS_KEY: Uint8Array = metaKey("deletions");
 export const LEVELS_KEY: Uint8Array = metaKey("levels");
 export const MEMBERSHIP_KEY: Uint8Array = metaKey("membership");
 export const ORIGINS_KEY: Uint8Array = metaKey("origins");

@@ -2,6 +2,7 @@
 
 import { assertNever } from "@caucus/base";
 import type { ConsulTxnResult } from "./consul-command.ts";
+import type { Deferral } from "./deletion.ts";
 import type { ClaimResult } from "./lock-command.ts";
 import type { KeyEntry, KeyRecord } from "./record.ts";
 
@@ -86,6 +87,14 @@ export interface RefusedResult {
     | "quota"
     | "invalid";
   readonly message: string;
+  /** @internal Set if this is no final answer. Only a state with an open deletion, or `Slicing`, gives one. */
+  readonly deferral?: Deferral;
+}
+
+/** @internal The reason is one that programs know, in case they apply entries themselves. */
+export function deferredResult(deferral: Deferral): RefusedResult {
+  const message = "the command must wait for a large deletion";
+  return { kind: "refused", reason: "too-many-keys", message, deferral };
 }
 
 /** The result of an applied command, whether it was executed or refused. */

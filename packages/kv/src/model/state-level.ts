@@ -73,7 +73,9 @@ export const STATE_LEVEL = {
   zones: 12,
   /** 0.8.0: addresses that are any text, larger instances, and checks with Consul's ranges (V27). */
   textAddresses: 13,
+  /** 0.9.0: a large range is deleted in slices, between which other entries are applied (K190 to K195). */
+  slicedDeletions: 14,
 } as const;
 
 /** The newest state level that this build knows. */
-export const KNOWN_STATE_LEVEL = 13;
+export const KNOWN_STATE_LEVEL = 14;

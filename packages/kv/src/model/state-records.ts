@@ -1,5 +1,7 @@
 /** The records of the state other than the users' keys. `wire/state-codec.ts` encodes them. */
+
 import type { ConsulSession } from "./consul-command.ts";
+import type { OpenDeletion } from "./deletion.ts";
 
 /** The last log entry whose effects are in the state. Both numbers are 0 in an empty state. */
 export interface AppliedPosition {
@@ -45,6 +47,8 @@ export interface StateCounters {
   readonly history: HistoryCounters;
   readonly leases: LeaseCounters;
   readonly auth: AuthCounters;
+  /** @internal Absent unless a deletion is open. */
+  readonly deletion?: OpenDeletion;
 }
 
 /**
@@ -55,7 +59,7 @@ export function changeCounters(
   before: StateCounters,
   changes: Partial<StateCounters>,
 ): StateCounters {
-  return {
+  const after = {
     level: changes.level ?? before.level,
     revision: changes.revision ?? before.revision,
     elapsedMs: changes.elapsedMs ?? before.elapsedMs,
@@ -68,6 +72,7 @@ export function changeCounters(
     leases: changes.leases ?? before.leases,
     auth: changes.auth ?? before.auth,
   };
+  return before.deletion === undefined ? after : { ...after, deletion: before.deletion };
 }
 
 /** Below state level 5, there are no rights and no quotas. */

@@ -23,6 +23,10 @@ export interface Thresholds {
   keySegmentsMax: number;
   /** Maximum number of records in one step of a hash of the history. */
   hashStepRecordsMax: number;
+  /** K190: a node asks for slices if a range has more keys than this. The entry carries the number. */
+  unslicedKeysMax: number;
+  /** The keys of one slice, which take a few milliseconds. The entry carries this number too. */
+  sliceKeys: number;
   eventIndex: EventIndexLimits;
 }
 
@@ -47,5 +51,7 @@ export const THRESHOLDS: Thresholds = {
   nearRevisionsMax: 32,
   keySegmentsMax: 16_384,
   hashStepRecordsMax: 500,
+  unslicedKeysMax: 1_000,
+  sliceKeys: 250,
   eventIndex: { segmentEvents: 1_024, narrowRows: 47 },
 };

@@ -2,15 +2,24 @@
  * Encodes and decodes the results of commands. Sessions keep them, and the leader sends them to the
  * node that forwarded the command.
  */
+
 import { OPERATIONS_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
 import { CONSUL_FAILURES, type ConsulOutcome } from "../model/consul-command.ts";
+import type { Deferral } from "../model/deletion.ts";
 import type { KeyEntry, KeyRecord } from "../model/record.ts";
-import type { CommandResult, OperationResult, RefusedResult } from "../model/result.ts";
+import {
+  type CommandResult,
+  deferredResult,
+  type OperationResult,
+  type RefusedResult,
+} from "../model/result.ts";
 import { TRANSACT_DEPTH_MAX } from "../model/txn.ts";
+import { DEFERRAL } from "./deletion-codec.ts";
 import {
   atMost,
   BOOLEAN,
   type Field,
+  type Fields,
   KEY,
   listOf,
   oneOf,
@@ -66,33 +75,39 @@ const PREVIOUS = listOf(optional(RECORD), atMost(OPERATIONS_MAX, "previous recor
 const OUTCOMES = listOf(
   struct<ConsulOutcome>({ failure: optional(oneOf("failure", CONSUL_FAILURES)), entries: ENTRIES }),
 );
+const REFUSAL = {
+  reason: oneOf("refusal reason", REASONS, 1),
+  message: textField(MESSAGE_BYTES_MAX),
+} as Fields<RefusedResult>;
 const RESULTS: Field<readonly OperationResult[]> = resultsAt(1);
+
+type WireResult = CommandResult | { readonly kind: "deferred"; readonly deferral: Deferral };
 
 const RESULT = recordCodec(
   "command result",
-  variants<CommandResult>("result kind must be 1 to 6 or 8 to 10", {
+  variants<WireResult>("result kind must be 1 to 6 or 8 to 11", {
     done: [1, { revision: VARINT, count: VARINT, previous: optional(RECORD) }],
     transaction: [2, { revision: VARINT, succeeded: BOOLEAN, previous: PREVIOUS }],
     "compare-and-set": [3, { revision: VARINT, succeeded: BOOLEAN, current: optional(RECORD) }],
     session: [4, { revision: VARINT, session: VARINT }],
-    refused: [
-      5,
-      { reason: oneOf("refusal reason", REASONS, 1), message: textField(MESSAGE_BYTES_MAX) },
-    ],
+    refused: [5, REFUSAL],
     lease: [6, { revision: VARINT, lease: U64 }],
     transact: [8, { revision: VARINT, succeeded: BOOLEAN, isComplete: BOOLEAN, results: RESULTS }],
     claim: [9, { revision: VARINT, token: VARINT, isHolder: BOOLEAN, attempt: VARINT }],
     "consul-txn": [10, { revision: VARINT, outcomes: OUTCOMES }],
+    deferred: [11, { deferral: DEFERRAL }],
   }),
 );
 
 export function encodeResult(result: CommandResult): Uint8Array {
-  return RESULT.encode(result);
+  const deferral = result.kind === "refused" ? result.deferral : undefined;
+  return RESULT.encode(deferral === undefined ? result : { kind: "deferred", deferral });
 }
 
 /** @throws DecodeError, or its subclass NewerFormatError. Values are views into `bytes`. */
 export function decodeResult(bytes: Uint8Array): CommandResult {
-  return RESULT.decode(bytes);
+  const result = RESULT.decode(bytes);
+  return result.kind === "deferred" ? deferredResult(result.deferral) : result;
 }
 
 /** The results of the operations of a transaction. Only reading limits their depth. */

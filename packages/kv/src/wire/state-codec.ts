@@ -2,6 +2,7 @@
  * Codecs for all state records other than the users' keys, such as
  * counters, positions and sessions.
  */
+
 import { ByteReader, ByteWriter } from "@caucus/base";
 import {
   MEMBER_KEY_BYTES_MAX,
@@ -23,6 +24,7 @@ import {
   type StateCounters,
   type StoredConfiguration,
 } from "../model/state-records.ts";
+import { OPEN_DELETION } from "./deletion-codec.ts";
 import {
   BOOLEAN,
   type Field,
@@ -57,6 +59,7 @@ export function encodeCounters(counters: StateCounters): Uint8Array {
     writer.varint(counters.leases.lastGrant);
   }
   if (counters.level >= STATE_LEVEL.rights) writeAuth(writer, counters.auth);
+  if (counters.level >= STATE_LEVEL.slicedDeletions) OPEN_DELETION.write(writer, counters.deletion);
   return writer.finish();
 }
 
@@ -113,8 +116,9 @@ export function decodeCounters(bytes: Uint8Array): StateCounters {
         : NO_LEASES,
     auth: level >= STATE_LEVEL.rights ? readAuth(reader) : NO_AUTH,
   };
+  const deletion = level >= STATE_LEVEL.slicedDeletions ? OPEN_DELETION.read(reader) : undefined;
   reader.end();
-  return counters;
+  return deletion === undefined ? counters : { ...counters, deletion };
 }
 
 /**

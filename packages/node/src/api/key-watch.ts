@@ -89,5 +89,7 @@ export interface KeyWatch {
   resume(): void;
   /** Asks for a mark, which follows once the watch has reached the node's latest revision of now. */
   mark(): void;
+  /** @internal Whether it can't reach the latest revision before an open deletion has passed its range. */
+  awaitsDeletion?(): boolean;
   close(): void;
 }

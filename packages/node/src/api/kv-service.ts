@@ -76,6 +76,8 @@ export interface ReadOptions {
   readonly maxStaleMs?: number | undefined;
   /** @internal Only these parts of the state must be as new as the other options ask. */
   readonly dependsOn?: ((state: PointReader) => readonly string[] | undefined) | undefined;
+  /** @internal The read waits for an open deletion, as if it touched all keys. */
+  readonly needsAllKeys?: boolean;
   /** Default 5,000, range 1 to 60,000. */
   readonly timeoutMs?: number | undefined;
   /**
@@ -313,6 +315,8 @@ export interface NodeStatus {
   readonly diskWaitMs: number;
   /** @internal R54: for how long this node has led without being able to confirm reads, in ms. */
   readonly readStallMs?: number | undefined;
+  /** @internal K190: the open deletion, with the number of keys that it has deleted so far. */
+  readonly deletion?: { readonly revision: number; readonly keys: number } | undefined;
   readonly revision: number;
   readonly history: HistoryStatus;
   /** The state level in force. It determines what commands mean (docs/design/state.md). */

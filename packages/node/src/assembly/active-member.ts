@@ -15,6 +15,7 @@ import { endsLargeLease } from "../replica/lease-reads.ts";
 import { WriteRouter } from "../requests/write-router.ts";
 import type { ServiceRefusal } from "../runtime/node-context.ts";
 import { ClientAddressKeeper } from "../upkeep/client-address-keeper.ts";
+import { DeletionKeeper } from "../upkeep/deletion-keeper.ts";
 import { DiskKeeper } from "../upkeep/disk/disk-keeper.ts";
 import { FirstCatchUp } from "../upkeep/first-catch-up.ts";
 import { HistoryComparison } from "../upkeep/history/history-comparison.ts";
@@ -135,6 +136,7 @@ function withJobs(
     leadership,
     new ReadMonitor(context),
     new HungLeader(context),
+    new DeletionKeeper(context),
   ];
   return {
     ...context,

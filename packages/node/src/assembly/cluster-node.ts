@@ -94,6 +94,7 @@ export class ClusterNode implements RunningNode {
       registry,
       service,
       sessionWaits: parts.sessionWaits,
+      deletionWaits: parts.deletionWaits,
       views,
       watches,
     };

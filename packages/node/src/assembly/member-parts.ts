@@ -1,9 +1,11 @@
 /** Connects the paths of reads and writes to a member. */
+
 import { CaucusError } from "@caucus/base";
 import { readAppliedPosition } from "@caucus/kv";
 import { Renewals } from "../leases/renewals.ts";
 import type { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
 import type { ListViews } from "../replica/list-views.ts";
+import { DeletionWaits } from "../requests/deletion-waits.ts";
 import { historyAdviserOf } from "../requests/history-advice.ts";
 import { LongReads } from "../requests/long-reads.ts";
 import { REMOVED, ReadBarrier } from "../requests/read-barrier.ts";
@@ -21,6 +23,7 @@ interface BootstrappedNode extends ConnectedNode {
 
 export interface MemberParts extends BootstrappedNode, Omit<StoreParts, keyof ConnectedNode> {
   readonly administration: Administration;
+  readonly deletionWaits: DeletionWaits;
   readonly require: (outcome?: "not_applied") => ActiveMember;
 }
 
@@ -39,6 +42,8 @@ export function memberPartsOf(
     administration,
     barrier: new ReadBarrier({ ...node, require: active }),
     longReads: new LongReads({ ...node, require: active }),
+    deletionWaits: new DeletionWaits(node),
+    knowsLeader: () => active().routing.route.kind !== "none",
     sessionWaits: new SessionWaits(node),
     isHistoryTooLarge: () => node.lifecycle.active?.disk.isHistoryTooLarge === true,
     explainFullDisk: historyAdviserOf({ ...node, meter: node.storage.meter }),

@@ -23,6 +23,7 @@ import type { NodeRegistryHost } from "./registry-host.ts";
 export interface NodeServices {
   readonly service: Pick<KvService, "readiness">;
   readonly sessionWaits: { changed(): void };
+  readonly deletionWaits: { changed(): void };
   readonly access: AccessControl;
   readonly watches: Pick<WatchHub, "changed" | "mayCompact">;
   readonly views: ListViews;
@@ -133,6 +134,7 @@ export class RaftRunner {
         access.changed();
         watches.changed();
         services.sessionWaits.changed();
+        services.deletionWaits.changed();
         registry.applied();
       },
       poisoned: (error) => this.#raftFailed(error),

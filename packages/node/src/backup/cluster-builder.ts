@@ -1,4 +1,5 @@
 /** Makes empty storage the only voter of a new cluster that has the state of an old one. */
+
 import { randomBytes } from "node:crypto";
 import { promisify } from "node:util";
 import {
@@ -10,6 +11,7 @@ import {
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "@caucus/kv";
+import { finishSlice, openDeletion } from "@caucus/kv/internal";
 import {
   EMPTY_CONFIGURATION,
   encodeConfiguration,
@@ -86,7 +88,16 @@ export class ClusterBuilder {
     return result;
   }
 
-  async finish(origin: string, revokesTokens: boolean): Promise<NewCluster> {
+  /** N356: carries out a deletion that was open in the old state. */
+  async finishDeletion(signal?: AbortSignal): Promise<void> {
+    while (openDeletion(this.#storage.stateStore) !== undefined) {
+      signal?.throwIfAborted();
+      await this.change(finishSlice);
+    }
+  }
+
+  async finish(origin: string, revokesTokens: boolean, signal?: AbortSignal): Promise<NewCluster> {
+    await this.finishDeletion(signal);
     const { identity, stateStore } = this.#storage;
     const tokens = await this.change((state) =>
       restoreState(state, { origin, revokesTokens, nowMs: Date.now() }),

@@ -2,7 +2,8 @@
 
 import { createHash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
-import { BACKUP_PAGE_RECORDS, currentRevision, digestedBytes, LIST_BYTES_MAX } from "@caucus/kv";
+import { BACKUP_PAGE_RECORDS, digestedBytes, LIST_BYTES_MAX } from "@caucus/kv";
+import { completeRevision } from "@caucus/kv/internal";
 import type { DigestRequest } from "../admin/admin-reports.ts";
 import { readList } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
@@ -29,7 +30,7 @@ export async function digestKeys(
     if (signal.aborted || clock.monotonicMs() >= endMs)
       throw new CaucusError("timeout", `it could not read revision ${revision} in time`);
   };
-  for (check(); currentRevision(state) < revision; check()) await sleep(CATCH_UP_POLL_MS);
+  for (check(); completeRevision(state) < revision; check()) await sleep(CATCH_UP_POLL_MS);
   const scope = { state, revision, check };
   // Only the last range of a backup can be small.
   const isLong = request.to !== undefined && readers.wake();

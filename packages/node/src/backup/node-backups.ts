@@ -46,14 +46,15 @@ export class NodeBackups {
   async open(options: Pick<ReadOptions, "consistency" | "timeoutMs"> = {}): Promise<OpenBackup> {
     const { access, self, service } = this.#parts;
     const createdAtMs = access.dateMs();
-    await service.history(options);
+    const isLocal = options.consistency === "local";
+    // Nobody can compare the keys of a deletion that is open, so only a local backup does not wait for its end.
+    await service.history({ ...options, needsAllKeys: !isLocal });
     const { appliedIndex, cluster, configuration, leader, version } = service.status();
     assert(cluster !== undefined, "a node without a cluster serves no reads");
     if (appliedIndex === 0) throw new CaucusError("unavailable", "this node has no data yet");
     const snapshot = await this.#snapshotWith(appliedIndex);
     const pinned = this.#pin(snapshot);
     const { dateMs, level: stateLevel, revision } = snapshot.counters;
-    const isLocal = options.consistency === "local";
     const manifest: BackupManifest = {
       cluster,
       label: self.label,
@@ -72,7 +73,7 @@ export class NodeBackups {
     const bytes = writeBackup(
       manifest,
       readPages(pinned),
-      new Witnesses(this.#parts, manifest, others),
+      new Witnesses(this.#parts, manifest, others, snapshot.counters.deletion !== undefined),
     );
     return { manifest, bytes, close: (why) => pinned.close(why) };
   }

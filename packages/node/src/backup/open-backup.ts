@@ -27,6 +27,7 @@ export async function withBackupState<Result>(
       if (needed.length > 0) await builder.put(needed);
     });
     await builder.install(backup);
+    await builder.finishDeletion();
     return await read(storage.stateStore, backup);
   } finally {
     await storage.close();

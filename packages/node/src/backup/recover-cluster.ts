@@ -75,7 +75,7 @@ export async function recoverInto(
     await (step === "working" ? nextTurn() : builder.sync());
     signal?.throwIfAborted();
   }
-  return builder.finish(survivor.cluster, revokesTokens);
+  return builder.finish(survivor.cluster, revokesTokens, signal);
 }
 
 function survivorOf({ identity, logStore, stateStore }: OpenedStorage): Survivor {

@@ -36,9 +36,10 @@ export async function restoreInto(
   const builder = new ClusterBuilder(storage);
   const backup = await readBackup(source, (records) => builder.put(records));
   await builder.install(backup);
-  const cluster = await builder.finish(backup.cluster, revokesTokens);
+  // The digest also covers the keys that an open deletion has not passed, which `finish` deletes.
   const digest = await digestOf(storage.stateStore, signal);
-  if (digest === backup.digest) return { ...cluster, backup };
+  if (digest === backup.digest)
+    return { ...(await builder.finish(backup.cluster, revokesTokens, signal)), backup };
   throw new CaucusError(
     "internal",
     `the backup fails at offset ${backup.bytes}: the restored keys must have the digest ${backup.digest}, as it says, not ${digest}`,

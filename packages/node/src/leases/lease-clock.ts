@@ -30,6 +30,9 @@ const REIGN_STEP: number = (Math.sqrt(5) - 1) / 2;
  */
 export const LAST_CALL_MS = 200;
 
+/** Asking whether so many leases must wait takes about 10 ms. */
+const PASSED_OVER_MAX = 500;
+
 interface TimedLease {
   readonly grant: number;
   readonly ttlMs: number;
@@ -179,17 +182,25 @@ export class LeaseClock {
     return { due: this.#due.size, lateMs: nowMs - (timed?.deadlineMs ?? nowMs) };
   }
 
-  /** Returns the next leases to end, at most `limit`. From now on, the log may hold their ends. */
-  nextEnds(limit: number): readonly GrantedLease[] {
+  /**
+   * Returns the next leases to end, at most `limit`. From now on, the log may hold their ends. N354: those that
+   * `mustWait` go to the end of the line.
+   */
+  nextEnds(limit: number, mustWait?: (lease: bigint) => boolean): readonly GrantedLease[] {
     const ending: GrantedLease[] = [];
+    const waiting: bigint[] = [];
     for (const lease of this.#due) {
-      if (ending.length === limit) break;
+      if (ending.length === limit || waiting.length === PASSED_OVER_MAX) break;
       this.#due.delete(lease);
       const timed = this.#leases.get(lease);
       if (timed === undefined) continue;
-      timed.isEnding = true;
-      ending.push({ lease, grant: timed.grant });
+      if (mustWait?.(lease) === true) waiting.push(lease);
+      else {
+        timed.isEnding = true;
+        ending.push({ lease, grant: timed.grant });
+      }
     }
+    for (const lease of waiting) this.#due.add(lease);
     return ending;
   }
 

@@ -24,7 +24,12 @@ import {
   type StateChange,
   wrapCommand,
 } from "@caucus/kv";
-import { subjectOfLeaseTime, subjectsOfLease } from "@caucus/kv/internal";
+import {
+  hasEndedWithKey,
+  isLosingKeys,
+  subjectOfLeaseTime,
+  subjectsOfLease,
+} from "@caucus/kv/internal";
 import type { LogIndex, ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft";
 import { replyError } from "../api/refusals.ts";
 import type { UnappliedEntries } from "../replica/unapplied-entries.ts";
@@ -240,7 +245,7 @@ export class LeaseKeeper {
       if (this.#current() !== reign) throw replyError({ kind: "not-leader" });
       const { nowMs } = this.#parts.view();
       const record = readLease(this.#parts.state, lease);
-      if (record === undefined) return 0;
+      if (record === undefined || hasEndedWithKey(this.#parts.state, lease, record)) return 0;
       const mayBeShortened =
         !reign.isCounting &&
         this.#parts.unapplied.mayChange(index, () => [subjectOfLeaseTime(lease)]);
@@ -312,7 +317,8 @@ export class LeaseKeeper {
   #end(reign: Reign): void {
     if (reign.ending !== undefined || this.#holdsEnds(reign)) return;
     const backlog = reign.clock.backlog(this.#parts.view().nowMs);
-    const leases = reign.clock.nextEnds(reign.pace.groupSize(backlog));
+    const mustWait = (lease: bigint): boolean => isLosingKeys(this.#parts.state, lease);
+    const leases = reign.clock.nextEnds(reign.pace.groupSize(backlog), mustWait);
     if (leases.length > 0) reign.ending = { leases, settled: this.#endGroup(reign, leases) };
   }
 
@@ -338,7 +344,7 @@ export class LeaseKeeper {
     );
     reign.ending = undefined;
     // After a failure, the next look tries again.
-    if (outcomes.some(({ kind }) => kind !== "applied") || this.#current() !== reign) return;
+    if (outcomes.some(hasFailed) || this.#current() !== reign) return;
     reign.pace.measured(clock.monotonicMs() - proposedMs);
     this.#end(reign);
   }
@@ -348,6 +354,8 @@ export class LeaseKeeper {
     // K114: the command stops early if the leases have many keys.
     const result = outcome.kind === "applied" ? outcome.result : undefined;
     const left = leases.slice(result?.kind === "done" ? result.count : 0);
+    // The first lease may be the one that waits for a deletion, so it must not lead the next group too.
+    if (result?.kind === "refused") left.push(...left.splice(0, 1));
     for (const lease of left) reign.clock.notEnded(lease, outcome.kind === "unknown");
     return outcome;
   }
@@ -369,6 +377,11 @@ export class LeaseKeeper {
     const deadlineMs = clock.monotonicMs() + PROPOSAL_TIMEOUT_MS;
     return new Promise((resolve) => propose(data, deadlineMs, resolve));
   }
+}
+
+function hasFailed(outcome: Outcome): boolean {
+  if (outcome.kind !== "applied") return true;
+  return outcome.result.kind === "refused" && outcome.result.deferral !== undefined;
 }
 
 function newReign(term: Term): Reign {

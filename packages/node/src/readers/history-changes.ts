@@ -9,6 +9,7 @@ import {
   type StateReader,
 } from "@caucus/kv";
 import {
+  checkPassed,
   type DatedRevision,
   decodeStamp,
   type EventPlace,
@@ -60,6 +61,7 @@ export const LIST_CHANGES: ReadTask<ChangesQuery, ChangesPage> = {
   name: "LIST_CHANGES",
   *run(state, { from, range, until = readCounters(state).revision }) {
     checkRevision(state, until);
+    checkPassed(state, range, until);
     const revisions: RevisionChanges[] = [];
     let next: EventPlace | undefined = from ?? { revision: 0, part: 0 };
     let bytes = 0;

@@ -6,7 +6,13 @@ import {
   type ListQuery,
   type StateReader,
 } from "@caucus/kv";
-import { entriesOf, type FoundPage, findPage } from "@caucus/kv/internal";
+import {
+  checkPassed,
+  completeRevision,
+  entriesOf,
+  type FoundPage,
+  findPage,
+} from "@caucus/kv/internal";
 import type { Loadable } from "@caucus/storage/internal";
 import type { KeyListing, ListOptions } from "../api/kv-service.ts";
 import { checkRevision } from "../replica/state-reads.ts";
@@ -101,10 +107,25 @@ export function readPage(
     return slices.call("long", () => {
       check();
       // A view has been keeping that revision. Without one, a later revision is as good.
-      if (view === undefined) return inPlace(findWhole) as KeyListing;
+      if (view === undefined) {
+        checkPassed(state, query, revision);
+        return inPlace(findWhole) as KeyListing;
+      }
       return { ...(inPlace(findWhole, scope.revision) as KeyListing), revision: latest };
     });
   });
+}
+
+/** Like {@link readPage}, as if the latest revision were the one before the open deletion. */
+export async function readPageBefore(
+  context: PageContext,
+  range: KeyRange,
+  limit: number,
+  options: ListOptions,
+  check: () => void,
+): Promise<KeyListing> {
+  const revision = completeRevision(context.state);
+  return { ...(await readPage(context, range, limit, { ...options, revision }, check)), revision };
 }
 
 function findWhole(state: StateReader, query: PageQuery): FoundPage {

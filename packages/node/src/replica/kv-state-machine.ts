@@ -16,7 +16,6 @@ import {
   beginApply,
   type CommandResult,
   changesOfLeases,
-  currentRevision,
   describeUnknownLevel,
   isEnvelope,
   KNOWN_STATE_LEVEL,
@@ -29,7 +28,7 @@ import {
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "@caucus/kv";
-import { historyAhead, THRESHOLDS } from "@caucus/kv/internal";
+import { completeRevision, historyAhead, THRESHOLDS } from "@caucus/kv/internal";
 import { changesRegistry } from "@caucus/kv/registry";
 import type {
   AppliedEntry,
@@ -182,7 +181,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
       if (
         compacts &&
         results.length > 0 &&
-        this.#compactedIn(pending) > currentRevision(this.#store)
+        this.#compactedIn(pending) > completeRevision(this.#store)
       )
         return yield* this.#applyBatch(entries.slice(0, results.length));
       if (compacts) yield* this.#awaitWatches(this.#compactedIn(pending));

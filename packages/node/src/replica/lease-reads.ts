@@ -8,7 +8,7 @@ import {
   readLease,
   type StateReader,
 } from "@caucus/kv";
-import { leaseIdProblem } from "@caucus/kv/internal";
+import { checkLeasePassed, leaseIdProblem } from "@caucus/kv/internal";
 import type { LeaseKeys, LeaseListing, LeaseReading } from "../api/lease-service.ts";
 
 /** @throws CaucusError `invalid_argument` */
@@ -37,6 +37,7 @@ export function leaseReading(
 ): Omit<LeaseReading, "remainingMs"> & { readonly isCut?: true } {
   const record = readLease(state, lease);
   if (record === undefined) throw unknownLease(lease);
+  checkLeasePassed(state, lease);
   const keys = [...found];
   let hidden = 0;
   let cutKey: Uint8Array | undefined;
@@ -61,6 +62,7 @@ export function leaseListing(state: StateReader, after: bigint, limit: number): 
   const found = listLeases(state, after, limit + 1);
   return {
     leases: found.slice(0, limit).map(({ keys, lease, ttlMs }) => {
+      if (keys > 0) checkLeasePassed(state, lease);
       return { lease, ttlMs, keyCount: keys };
     }),
     hasMore: found.length > limit,

@@ -1,7 +1,8 @@
 /** Computes the status of a node, and whether it is ready, from one view of its state. */
+
 import { withDeprecated } from "@caucus/base";
 import { currentRevision, readLevelReports, readStateLevel, type StateReader } from "@caucus/kv";
-import { readPlacements } from "@caucus/kv/internal";
+import { openDeletion, readPlacements } from "@caucus/kv/internal";
 import {
   type ClusterId,
   type Configuration,
@@ -58,6 +59,7 @@ export const HANGING_DISK_MS = 3_000;
 export function nodeStatus(view: StatusView): NodeStatus {
   const { raft, self } = view;
   const compactedIndex = raft?.compactedIndex ?? 0;
+  const deletion = openDeletion(view.reader);
   return {
     label: self.label,
     key: self.key,
@@ -83,6 +85,7 @@ export function nodeStatus(view: StatusView): NodeStatus {
     peers: raft === undefined ? [] : peersOf(raft, view),
     diskWaitMs: raft?.diskWaitMs ?? 0,
     readStallMs: view.readStallMs,
+    ...(deletion && { deletion: { revision: deletion.revision, keys: deletion.keys } }),
     revision: currentRevision(view.reader),
     history: historyStatus(view.reader),
     stateLevel: readStateLevel(view.reader),

@@ -17,7 +17,10 @@ const require = () => assert.fail("the request has got past its permission");
 
 const REQUESTS = {
   write: (parts: ReturnType<typeof testContext>) =>
-    writerOf({ ...parts, require }, BEHIND)({ kind: "put", key, value: key }, options),
+    writerOf({ ...parts, require, deletionWaits: { wait: require } }, BEHIND)(
+      { kind: "put", key, value: key },
+      options,
+    ),
   read: (parts: ReturnType<typeof testContext>) =>
     read({ ...parts, require } as unknown as ReadPathParts, BEHIND, options, {
       required: [],

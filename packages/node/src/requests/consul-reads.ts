@@ -4,6 +4,7 @@ import { keysOfLease, mayKnowLeasedKey, type Permissions, requiredPermissions } 
 import {
   type ConsulTxn,
   type ConsulTxnResult,
+  checkLeasePassed,
   isSessionId,
   leaseOfSession,
   listConsulSessions,
@@ -60,8 +61,13 @@ export class StoreConsulReads implements ConsulReads {
         checkedCommand(command, {});
       },
       bytes: () => expectedResultBytes(state, command),
-      async query(_context, deadlineMs) {
-        const result = await longReads.read((reader) => readConsulTxn(reader, command), deadlineMs);
+      hasPast: true,
+      async query(_context, deadlineMs, isBefore) {
+        const result = await longReads.read(
+          (reader) => readConsulTxn(reader, command),
+          deadlineMs,
+          isBefore,
+        );
         if (result.kind === "refused") throw commandError(result);
         assert(result.kind === "consul-txn", "a transaction must have the result of one");
         for (const { entries } of result.outcomes)
@@ -84,6 +90,8 @@ export class StoreConsulReads implements ConsulReads {
       },
       query: () => {
         const { next, sessions } = listConsulSessions(state, { node }, limit, from);
+        for (const { consulSession } of keysMax > 0 ? sessions : [])
+          checkLeasePassed(state, leaseOfSession(consulSession.id));
         const last = next && sessions.at(-1)?.consulSession;
         return {
           sessions: sessions.map((found) => this.#listed(found, keysMax)),
@@ -108,6 +116,8 @@ export class StoreConsulReads implements ConsulReads {
       workClass: "ordinary",
       query: () => {
         const lease = readConsulSession(state, id);
+        // A renewal asks for no keys, and must not wait.
+        if (lease && keysMax > 0) checkLeasePassed(state, leaseOfSession(id));
         return [lease && this.#listed(lease, searched), readConsulHead(state).index] as const;
       },
     });

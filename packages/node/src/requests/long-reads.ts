@@ -11,6 +11,7 @@ import {
   type StateReader,
   type StateSnapshot,
 } from "@caucus/kv";
+import { stateBefore } from "@caucus/kv/internal";
 import type { RequestContext } from "../api/request-context.ts";
 import { COUNT_KEYS } from "../readers/count-keys.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
@@ -41,10 +42,16 @@ export class LongReads {
 
   /**
    * Reads the present state, or a later one. A read that has begun by its deadline is finished.
+   * `isBefore`: it does not see an open deletion.
    * @throws CaucusError `timeout` or `unavailable`
    */
-  read(transaction: Transaction, deadlineMs: number): CommandResult | Promise<CommandResult> {
+  read(
+    given: Transaction,
+    deadlineMs: number,
+    isBefore = false,
+  ): CommandResult | Promise<CommandResult> {
     const { state } = this.#parts;
+    const transaction: Transaction = isBefore ? (reader) => given(stateBefore(reader)) : given;
     const first = takeSteps(transaction(state), TURN_WORK_BYTES);
     if (first.isDone) return first.result;
     const { index } = readAppliedPosition(state);

@@ -10,6 +10,12 @@ export const TIMEOUT_MAX_MS = 60_000;
 /** A tenth of each timeout is reserved for sending the reply, but at most this long, in ms. */
 const ANSWER_MARGIN_MAX_MS = 100;
 
+/**
+ * Minimum time left for another attempt, in ms. With less, the attempt would probably end with
+ * outcome `unknown`. Without the attempt, the write is certainly not applied.
+ */
+export const FURTHER_ATTEMPT_MS_MIN = 100;
+
 /** Delay before a refused attempt is repeated, in ms. {@link LeaderRouting} may end it earlier. */
 const RETRY_MS = 50;
 
@@ -41,6 +47,22 @@ export function deadlineOf(
   const [ownMs, leftMs] = [requestDeadline(startMs, timeoutMs), context.leftMs()];
   if (leftMs === Number.POSITIVE_INFINITY) return ownMs;
   return Math.min(ownMs, clock.monotonicMs() + leftMs - marginMs(timeoutMs));
+}
+
+/**
+ * Until when a write waits for the end of a deletion that it has begun: for as long as its client does. Waiting can
+ * do no harm then, so the default timeout does not count.
+ */
+export function resultDeadlineOf(
+  clock: Clock,
+  context: RequestContext,
+  deadlineMs: number,
+  timeoutMs: number | undefined,
+): number {
+  const leftMs = context.leftMs();
+  if (Number.isFinite(leftMs))
+    return Math.max(deadlineMs, clock.monotonicMs() + leftMs - ANSWER_MARGIN_MAX_MS);
+  return timeoutMs === undefined ? deadlineMs + TIMEOUT_MAX_MS - TIMEOUT_DEFAULT_MS : deadlineMs;
 }
 
 function marginMs(timeoutMs: number): number {

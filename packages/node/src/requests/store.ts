@@ -25,7 +25,7 @@ import {
   type Txn,
   toHave,
 } from "@caucus/kv";
-import { covers } from "@caucus/kv/internal";
+import { covers, stateBefore } from "@caucus/kv/internal";
 import type {
   KeyWatch,
   PartialWatch,
@@ -55,24 +55,20 @@ import type {
 } from "../api/lease-service.ts";
 import type { ConsulReads } from "../api/member/consul-reads.ts";
 import { contextOf, type RequestContext } from "../api/request-context.ts";
-import { readPage } from "../readers/list-pages.ts";
+import { readPage, readPageBefore } from "../readers/list-pages.ts";
 import { checkLease, leaseListing, leaseReading, unknownLease } from "../replica/lease-reads.ts";
 import { checkKey, checkLimit, checkList, readHistory, readKey } from "../replica/state-reads.ts";
-import type { NodeContext } from "../runtime/node-context.ts";
 import type { ReadTask } from "../runtime/readers.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { answerBytes, isServedAsRead, readResult, transactResult } from "./commands.ts";
 import { type ConsulReadsParts, StoreConsulReads } from "./consul-reads.ts";
-import { type Read, read } from "./read-path.ts";
+import { ALL_KEYS, type Read, read } from "./read-path.ts";
 import { deadlineOf } from "./request-deadline.ts";
 import { expectedResultBytes } from "./result-size.ts";
 import { type WriterParts, writerOf } from "./write-path.ts";
 
 /** What the stores of all clients share. */
-export interface StoreParts
-  extends Omit<ConsulReadsParts, "require">,
-    WriterParts,
-    Pick<NodeContext, "readers"> {
+export interface StoreParts extends Omit<ConsulReadsParts, "require">, WriterParts {
   readonly openView: () => ListView;
   readonly watch: KeyValues["watch"];
   /** Resolves with the lease's time to live in ms; 0 if it does not exist. */
@@ -81,8 +77,6 @@ export interface StoreParts
   /** @internal See `DiskOrders`. */
   readonly isHistoryTooLarge?: () => boolean;
 }
-
-const ALL_KEYS: KeyRange = { from: new Uint8Array(0), to: undefined };
 
 export class Store implements KeyValues, Leases {
   readonly write: KeyValues["write"];
@@ -108,13 +102,18 @@ export class Store implements KeyValues, Leases {
       required: this.#authorizer ? requiredPermissions(command) : [],
       workClass: "long",
       bytes: () => expectedResultBytes(state, command),
-      query(_context, deadlineMs) {
+      hasPast: true,
+      query(_context, deadlineMs, isBefore) {
         const answer = (found: Parameters<typeof readResult>[0]): TransactResult => {
           const result = readResult(found);
           slices.owe(answerBytes(result));
           return result;
         };
-        const found = longReads.read((reader) => readInSteps(reader, command), deadlineMs);
+        const found = longReads.read(
+          (reader) => readInSteps(reader, command),
+          deadlineMs,
+          isBefore,
+        );
         return found instanceof Promise ? found.then(answer) : answer(found);
       },
     });
@@ -126,8 +125,9 @@ export class Store implements KeyValues, Leases {
       required: [onKeys("read", { key })],
       workClass: "ordinary",
       validate: () => checkKey(key),
-      query() {
-        const reading = readKey(state, key, options.revision);
+      hasPast: true,
+      query(_context, _deadlineMs, isBefore) {
+        const reading = readKey(isBefore ? stateBefore(state) : state, key, options.revision);
         slices.owe(reading.record?.value.length ?? 0);
         return reading;
       },
@@ -148,8 +148,10 @@ export class Store implements KeyValues, Leases {
       // A list of one present key is as short as a `get`. Each blocking query on a prefix reads two.
       workClass: limit === 1 && options.revision === undefined ? "ordinary" : "long",
       validate: () => checkList(range, limit),
-      query: (context) => {
-        const page = readPage(parts, range, limit, options, () => this.#checkWanted(context));
+      hasPast: true,
+      query: (context, _deadlineMs, isBefore) => {
+        const check = (): void => this.#checkWanted(context);
+        const page = (isBefore ? readPageBefore : readPage)(parts, range, limit, options, check);
         if ((options.count ?? options.counts) === undefined) return page;
         return Promise.resolve(page).then((found) => counted(found, context));
       },
@@ -178,7 +180,11 @@ export class Store implements KeyValues, Leases {
       required: [],
       needsNoQuorum: true,
       workClass: "ordinary",
-      query: () => readHistory(this.#parts.state, this.#parts.isHistoryTooLarge?.()),
+      hasPast: true,
+      query: (_context, _deadlineMs, isBefore) => {
+        const { isHistoryTooLarge, state } = this.#parts;
+        return readHistory(isBefore ? stateBefore(state) : state, isHistoryTooLarge?.());
+      },
     });
   }
 
@@ -347,6 +353,7 @@ function authorizedWatch(
     },
     resume: () => watch.resume(),
     mark: () => watch.mark(),
+    awaitsDeletion: () => watch.awaitsDeletion?.() === true,
     close() {
       hold.release();
       watch.close();

@@ -8,17 +8,19 @@ import {
   newerContentOf,
   requiredPermissions,
 } from "@caucus/kv";
+import { encodeSliced } from "@caucus/kv/internal";
 import type { KeyValues } from "../api/kv-service.ts";
 import { contextOf, UNFINISHED } from "../api/request-context.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { type Authorizer, checkAnewBy } from "./authorizer.ts";
 import { checkedCommand, overheadBytes } from "./commands.ts";
-import { byDeadline, deadlineOf } from "./request-deadline.ts";
+import { concludeDeferred, type DeferredWriteParts, slicingOf } from "./deferred-writes.ts";
+import { byDeadline, deadlineOf, resultDeadlineOf } from "./request-deadline.ts";
 import { expectedResultBytes } from "./result-size.ts";
 import type { WriteOutcome } from "./write-reply.ts";
 import type { WriteRouter } from "./write-router.ts";
 
-export interface WriterParts extends Pick<NodeContext, "clock" | "deadlines" | "state"> {
+export interface WriterParts extends Pick<NodeContext, "deadlines">, DeferredWriteParts {
   readonly stalls: Pick<NodeContext["stalls"], "arrivedMs">;
   /** Throws if the node can't serve requests now. */
   readonly require: (outcome?: "not_applied") => {
@@ -55,24 +57,29 @@ export function writerOf(parts: WriterParts, authorizer?: Authorizer): KeyValues
 
     try {
       let member = parts.require("not_applied");
-      const memory = context.hold?.(expectedResultBytes(state, command));
+      const resultBytes = context.hold ? expectedResultBytes(state, command) : 0;
+      const memory = context.hold?.(resultBytes);
       if (memory !== undefined) {
         await byDeadline(deadlines, deadlineMs, memory, noMemoryError);
         member = parts.require("not_applied");
       }
 
       const who = authorizer ? authorizer.principal : options.principal;
-      const request = {
-        context,
-        data,
-        deadlineMs,
-        forward,
-        principal: who && encodePrincipal(who),
+      const principal = who && encodePrincipal(who);
+      const submit = (countedBytes?: number): Promise<WriteOutcome> => {
+        const slicing = slicingOf(state, checked, countedBytes);
+        const sent = slicing ? encodeSliced(checked, session, slicing) : data;
+        const request = { context, data: sent, deadlineMs, forward, principal };
+        return new Promise((done) => member.writes.submit(request, done));
       };
       context.logIndex = UNFINISHED;
-      const outcome = await new Promise<WriteOutcome>((done) =>
-        member.writes.submit(request, done),
-      );
+      let outcome = await submit();
+      if (outcome.kind === "failed" && outcome.deferred !== undefined) {
+        const resultDeadlineMs = resultDeadlineOf(clock, context, deadlineMs, timeoutMs);
+        const bytes = data.length + resultBytes;
+        const write = { bytes, context, deadlineMs, resultDeadlineMs, submit };
+        outcome = await concludeDeferred(parts, write, outcome);
+      }
       if (outcome.kind === "failed") {
         const { error } = outcome;
         if (error.code === "disk_full") throw (await parts.explainFullDisk?.(error)) ?? error;

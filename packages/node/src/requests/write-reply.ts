@@ -3,8 +3,10 @@
  * interprets the reply. Both may be the same node. N5 and N6 are decided here: which writes may be
  * sent again, and which are certainly in no log.
  */
+
 import { assertNever, type CaucusError } from "@caucus/base";
 import { type CommandResult, decodeResult, type ExecutedResult, encodeResult } from "@caucus/kv";
+import type { Deferral } from "@caucus/kv/internal";
 import type { LogIndex, ProposalOutcome, Term } from "@caucus/raft";
 import type { ForwardedReply, WriteReply } from "@caucus/rpc";
 import { commandError, type FailedReply, replyError } from "../api/refusals.ts";
@@ -17,7 +19,18 @@ export type WriteOutcome =
       readonly term: Term;
       readonly result: ExecutedResult;
     }
-  | { readonly kind: "failed"; readonly error: CaucusError };
+  | FailedWrite;
+
+interface FailedWrite {
+  readonly kind: "failed";
+  readonly error: CaucusError;
+  /** @internal Set if the state has deferred its answer at this entry. Only `write-path.ts` goes on from there. */
+  readonly deferred?: {
+    readonly deferral: Deferral;
+    readonly index: LogIndex;
+    readonly term: Term;
+  };
+}
 
 /** The result of one attempt: final, or nothing was appended and the write may be tried again. */
 export type Attempt =
@@ -78,8 +91,10 @@ export function decodeReply(reply: ForwardedReply): LeaderReply {
 export function attemptOf(reply: LeaderReply, leader: number | undefined): Attempt {
   if (reply.kind === "applied") {
     const { index, result, term } = reply;
-    if (result.kind === "refused") return { kind: "failed", error: commandError(result) };
-    return { kind: "applied", index, term, result };
+    if (result.kind !== "refused") return { kind: "applied", index, term, result };
+    const { deferral } = result;
+    const error = commandError(result);
+    return { kind: "failed", error, ...(deferral && { deferred: { deferral, index, term } }) };
   }
   const kind = mayBeSentAgain(reply, leader) ? "not-appended" : "failed";
   return { kind, error: replyError(reply, leader) };

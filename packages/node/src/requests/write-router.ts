@@ -25,7 +25,7 @@ import {
   type QueuedWrite,
   type QueueRefusal,
 } from "./large-writes.ts";
-import { waitForRetry } from "./request-deadline.ts";
+import { FURTHER_ATTEMPT_MS_MIN, waitForRetry } from "./request-deadline.ts";
 import {
   type Attempt,
   attemptOf,
@@ -73,12 +73,6 @@ export interface WriteRouterParts
 const NO_LEADER = "no leader is known";
 /** The same in the past tense, for messages that are shown later. */
 const WAS_NO_LEADER = "no leader was known";
-
-/**
- * Minimum time left for another attempt, in ms. With less, the attempt would probably end with
- * outcome `unknown`. Without the attempt, the write is certainly not applied.
- */
-const FURTHER_ATTEMPT_MS_MIN = 100;
 
 export class WriteRouter {
   readonly #parts: WriteRouterParts;

@@ -1,6 +1,7 @@
 /** N220: runs the steps of a long read on a reader thread, or else in turns of the event loop. */
 import { CaucusError } from "@caucus/base";
-import { currentRevision, type StateReader } from "@caucus/kv";
+import type { StateReader } from "@caucus/kv";
+import { completeRevision } from "@caucus/kv/internal";
 import type { Loadable, ReaderJob, ReaderThreads } from "@caucus/storage/internal";
 import type { TimeSlices } from "./time-slices.ts";
 
@@ -30,7 +31,7 @@ export class Readers {
   /** Undefined for storage in memory. */
   readonly threads: ReaderThreads | undefined;
   readonly #slices: Pick<TimeSlices, "call">;
-  /** The database is known to have this revision. */
+  /** The database is known to have all of this revision. */
   #storedRevision = 0;
 
   constructor(slices: Pick<TimeSlices, "call">, threads?: ReaderThreads) {
@@ -78,7 +79,7 @@ export class Readers {
   ): Promise<{ readonly result: Result } | undefined> {
     if (revision > this.#storedRevision) {
       check();
-      const applied = currentRevision(state);
+      const applied = completeRevision(state);
       if (!(await this.threads?.catchUp())) return undefined;
       this.#storedRevision = Math.max(this.#storedRevision, applied);
     }

@@ -21,7 +21,7 @@ export interface ReplaysParts {
   readonly state: StateReader;
   readonly nowMs: () => number;
   /** The last revision that a watch may be told by itself. */
-  readonly upTo: () => number;
+  readonly upTo: (watch: OpenWatch) => number;
   /** Called for a watch whose outcome was `loading`, when it can go on. */
   readonly loaded: (watch: OpenWatch) => void;
 }
@@ -56,7 +56,7 @@ export class Replays {
   #begin(watch: OpenWatch): Replay | undefined {
     const { nowMs, readers, upTo } = this.#parts;
     const { part, place, revision } = watch.next;
-    const isLong = watch.replayedBytes >= LONG_BYTES && upTo() - revision > LONG_REVISIONS;
+    const isLong = watch.replayedBytes >= LONG_BYTES && upTo(watch) - revision > LONG_REVISIONS;
     if (!isLong || part > 0 || place > 0 || !readers?.wake()) return undefined;
     for (const other of this.#open.keys())
       if (other.isFull && nowMs() - other.toldMs > STALLED_MS) this.#open.delete(other);
@@ -97,7 +97,7 @@ export class Replays {
   /** Whatever goes wrong, the watch reads on by itself, and finds out whether it must end. */
   async #load(watch: OpenWatch, replay: Replay): Promise<void> {
     const { loaded, readers, state, upTo } = this.#parts;
-    const query = { query: watch.query, first: replay.next, last: upTo() };
+    const query = { query: watch.query, first: replay.next, last: upTo(watch) };
     replay.ahead = "loading";
     const read = await readers
       ?.onThread<ReplayBatch>([REPLAY_BATCH], query, { state, revision: query.last, check() {} })

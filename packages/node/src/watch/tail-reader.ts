@@ -3,6 +3,7 @@
  * many of them want it. A watch that can't take an event now, or needs more than one message for a
  * revision, leaves: it goes on from exactly there by itself, and comes back when it has caught up.
  */
+
 import {
   type KeyEvent,
   type RevisionEvents,
@@ -11,6 +12,7 @@ import {
   STATE_LEVEL,
   type StateReader,
 } from "@caucus/kv";
+import { isWithinReach, type OpenDeletion, openDeletion } from "@caucus/kv/internal";
 import { beginOf, type OpenWatch } from "./open-watch.ts";
 import { RangeIndex } from "./range-index.ts";
 import { isWanted, SharedMessages, type WatchQuery } from "./watch-events.ts";
@@ -98,7 +100,9 @@ export class TailReader {
   *#readOn(latest: number): Generator<void> {
     const parts = readEvents(this.#parts.state, this.#next, PARTS_MAX);
     const isAll = parts.length < PARTS_MAX;
+    const deletion = openDeletion(this.#parts.state);
     for (const [place, part] of parts.entries()) {
+      if (part.revision === deletion?.revision) return this.#passOpen(deletion);
       const following = parts[place + 1];
       const isCut = following === undefined && !isAll;
       // The next step shows whether the revision has more parts.
@@ -115,6 +119,13 @@ export class TailReader {
       yield;
     }
     if (isAll) this.#passTo(latest);
+  }
+
+  /** N355: the watches that an open deletion concerns read it by themselves, and the others go on. */
+  #passOpen(deletion: OpenDeletion): void {
+    for (const group of [...this.#groups.values()])
+      if (isWithinReach(deletion, group.query.range)) this.#dismissAll(group, deletion.revision);
+    this.#passTo(deletion.revision);
   }
 
   /** Tells a revision that has one part. */

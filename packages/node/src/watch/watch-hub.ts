@@ -19,7 +19,7 @@ import {
   STATE_LEVEL,
   type StateReader,
 } from "@caucus/kv";
-import { EventIndex } from "@caucus/kv/internal";
+import { deletionIn, EventIndex } from "@caucus/kv/internal";
 import type { KeyWatch, WatchEnd, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import type { WatchCounts } from "../api/node-metrics.ts";
 import type { Readers } from "../runtime/readers.ts";
@@ -60,6 +60,8 @@ export class WatchHub {
   readonly #unplaced = new Set<OpenWatch>();
   /** Watches that are behind and can take more, in the order of their turns. */
   readonly #behind = new Set<OpenWatch>();
+  /** N355: watches that stand before an open deletion, until it has passed their range. */
+  readonly #parked = new Set<OpenWatch>();
   /** Watches that get a mark as soon as they have reached the given revision. */
   readonly #marks = new Map<OpenWatch, number>();
   readonly #stragglers = new Stragglers();
@@ -76,7 +78,7 @@ export class WatchHub {
     const { nowMs, state } = parts;
     this.#parts = parts;
     this.#tip = new TailReader({ state, nowMs, left: (watch) => this.#fallBehind(watch) });
-    const upTo = (): number => this.#tip.passed;
+    const upTo = (watch: OpenWatch): number => this.#upTo(watch);
     this.#replays = new Replays({ ...parts, upTo, loaded: (watch) => this.#goOn(watch) });
   }
 
@@ -113,12 +115,18 @@ export class WatchHub {
       resume: () => this.#resume(watch),
       mark: () => this.#askForMark(watch, currentRevision(state)),
       close: () => this.#close(watch, undefined),
+      awaitsDeletion: () => this.#barrierOf(watch) !== undefined,
     };
   }
 
   /** Call when the state has changed. */
   changed(): void {
     if (this.#open.size > 0) this.#schedule();
+    for (const watch of this.#parked) {
+      if (this.#barrierOf(watch) === watch.next.revision) continue;
+      this.#parked.delete(watch);
+      this.#fallBehind(watch);
+    }
   }
 
   /**
@@ -166,11 +174,25 @@ export class WatchHub {
     return readAppliedPosition(this.#parts.state).index > 0;
   }
 
+  /** The revision of the open deletion, if the watch wants events of it that are not written yet. */
+  #barrierOf({ next, query }: OpenWatch): number | undefined {
+    const revision = deletionIn(this.#parts.state, query.range)?.revision;
+    return query.deletes && revision !== undefined && next.revision <= revision
+      ? revision
+      : undefined;
+  }
+
+  /** The last revision that a watch may read by itself. */
+  #upTo(watch: OpenWatch): number {
+    return Math.min(this.#tip.passed, (this.#barrierOf(watch) ?? Number.POSITIVE_INFINITY) - 1);
+  }
+
   #close(watch: OpenWatch, reason: WatchEnd | undefined): void {
     this.#open.delete(watch);
     this.#ofStrangers.delete(watch);
     this.#unplaced.delete(watch);
     this.#behind.delete(watch);
+    this.#parked.delete(watch);
     this.#marks.delete(watch);
     this.#stragglers.delete(watch);
     this.#replays.delete(watch);
@@ -182,7 +204,7 @@ export class WatchHub {
   #resume(watch: OpenWatch): void {
     if (!watch.isOpen || !watch.isFull) return;
     watch.resume();
-    if (this.#tip.has(watch)) {
+    if (this.#tip.has(watch) || this.#parked.has(watch)) {
       if (this.#marks.has(watch)) this.#schedule();
     } else this.#goOn(watch);
   }
@@ -251,7 +273,7 @@ export class WatchHub {
       if (watch === undefined) return false;
       this.#behind.delete(watch);
       const reader = new HistoryReader(this.#parts.state, watch, this.#parts.nowMs, this.#useIndex);
-      const steps = this.#replays.read(watch) ?? reader.read(() => this.#tip.passed);
+      const steps = this.#replays.read(watch) ?? reader.read(() => this.#upTo(watch));
       this.#reading = { watch, steps };
     }
     const { steps, watch } = this.#reading;
@@ -263,7 +285,8 @@ export class WatchHub {
       case "reached":
         watch.replayedBytes = 0;
         this.#stragglers.delete(watch);
-        this.#tip.add(watch);
+        if (this.#barrierOf(watch) === watch.next.revision) this.#parked.add(watch);
+        else this.#tip.add(watch);
         break;
       case "interrupted":
         this.#behind.add(watch);

@@ -1,3 +1,4 @@
+/** The series about the storage, the history and the leases of a member. */
 import type { NodeMetrics, NodeObserver, NodeStatus } from "@caucus/node";
 import type { Registry } from "prom-client";
 import { Series } from "./series.ts";
@@ -60,6 +61,16 @@ export function declareKvSeries(registry: Registry, status: () => NodeStatus): v
     "history_bytes",
     "Size of the events and replaced values that are stored.",
     () => status().history.bytes,
+  );
+  series.gauge(
+    "open_deletion_revision",
+    "Revision of the large deletion that is under way; 0 if there is none.",
+    () => status().deletion?.revision ?? 0,
+  );
+  series.gauge(
+    "open_deletion_keys",
+    "Keys that the large deletion which is under way has deleted so far.",
+    () => status().deletion?.keys ?? 0,
   );
 }
 

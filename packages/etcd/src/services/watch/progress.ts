@@ -112,7 +112,9 @@ export class Progress {
     if (this.#parts.writer.defers(() => this.#answerSoon())) return;
     const revision = round.heldBack === undefined ? this.#least() : round.revision;
     if (revision < this.#floor() && round.heldBack === undefined) {
-      this.#begin([]);
+      // N355: the events of the others must not wait for a deletion.
+      const watches = [...this.#parts.watches.values()];
+      this.#begin(watches.some(({ stream }) => stream?.watch.awaitsDeletion?.()) ? undefined : []);
       return;
     }
     for (let count = 0; count < round.answers; count++) this.#parts.answer(revision);

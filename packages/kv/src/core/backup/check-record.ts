@@ -23,7 +23,7 @@ import { readRetention } from "../history/retention.ts";
 import { readLastUndated } from "../history/revision-dates.ts";
 import { readMembershipPolicy } from "../membership-commands.ts";
 import { checkRegistryRecord } from "../registry/registry-records.ts";
-import { readSpaceUse } from "../space/within-space.ts";
+import { readSpaceUse } from "../space/space-use.ts";
 import { readAppliedPosition, readCounters } from "../state-meta.ts";
 import { readOrigins } from "./restored-state.ts";
 

@@ -12,5 +12,6 @@ export function isNeededToRead(range: KeyRange, stateKey: Uint8Array): boolean {
   if (kind === "data") return isInside(range, userKey(stateKey));
   if (kind === "version") return isInside(range, parseVersionKey(stateKey).key);
   if (kind === "largeValue") return isInside(range, userKeyOfLargeValue(stateKey));
-  return kind === "events" || kind === "meta" || kind === "lease";
+  // Finishing an open deletion can end a lease, which its owner's holdings count.
+  return kind === "events" || kind === "meta" || kind === "lease" || kind === "holdings";
 }

@@ -1,7 +1,9 @@
 /** Turns the state of one cluster into the first state of another. */
 
+import { finishSteps } from "@caucus/base";
 import { AUTH_RECORDS_MAX } from "../../model/auth-command.ts";
 import { ANONYMOUS_TOKEN, BOOTSTRAPPED } from "../../model/consul-acl.ts";
+import { SLICE_KEYS_MAX } from "../../model/deletion.ts";
 import {
   BACKUPS_KEY,
   CLIENT_ADDRESSES_KEY,
@@ -17,6 +19,8 @@ import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PointReader } from "../../model/state-store.ts";
 import { MEMBERSHIP_RECORD, ORIGINS_RECORD } from "../../wire/state-codec.ts";
 import { listAuthRecords } from "../auth/auth-records.ts";
+import { executeWithinQuotas } from "../auth/quotas.ts";
+import { inSteps } from "../command-type.ts";
 import { execute } from "../commands.ts";
 import { compact } from "../history/compaction.ts";
 import { listNodes } from "../keys/query.ts";
@@ -49,7 +53,15 @@ export function readOrigins(reader: PointReader): readonly string[] {
   return bytes === undefined ? [] : ORIGINS_RECORD.decode(bytes);
 }
 
-/** Changes no key. Returns the number of tokens that are kept. */
+/** Takes the open deletion one large slice further, outside the log. */
+export function finishSlice(state: PendingState): void {
+  const command = { kind: "continue-deletion", keysMax: SLICE_KEYS_MAX } as const;
+  state.counters = finishSteps(
+    inSteps(executeWithinQuotas(state, state.counters, command)),
+  ).counters;
+}
+
+/** Changes no key, so no deletion may be open. Returns the number of tokens that are kept. */
 export function restoreState(
   state: PendingState,
   { nowMs, origin, revokesTokens }: Restoration,

@@ -2,6 +2,7 @@
  * K131: executes Consul's transaction. The operations work on a draft, and only what they leave of each
  * key is written. So a key may be written twice, and still has one event in the revision.
  */
+
 import { assertNever, latin1, type Steps } from "@caucus/base";
 import {
   CONSUL_LIMITS,
@@ -28,10 +29,13 @@ import type { StateCounters } from "../../model/state-records.ts";
 import { heldBytes, type StateReader } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import type { Executed } from "../command-type.ts";
+import { guardedCopy } from "../deletions/deletion-guard.ts";
+import { deleteLoneRange } from "../deletions/sliced-deletion.ts";
+import { loneTreeOf } from "../deletions/slicing.ts";
 import { findKeys, findRows } from "../keys/find-keys.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import { completeRecord, withoutValue } from "../keys/key-records.ts";
-import { PendingState } from "../pending-state.ts";
+import type { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { TxnLimits } from "../txn/txn-limits.ts";
 import { isDelayed, sweepDelays } from "./lock-delays.ts";
@@ -50,6 +54,8 @@ export function* executeConsulTxn(
   before: StateCounters,
   { operations, readable }: RestrictedTxn,
 ): Steps<Executed> {
+  const tree = state.slicing && loneTreeOf(operations);
+  if (tree !== undefined) return yield* deleteLoneRange(state, before, tree, "consul");
   const answer = (outcomes: readonly ConsulOutcome[], counters = before): Executed => ({
     result: { kind: "consul-txn", revision: counters.revision, outcomes },
     counters,
@@ -81,7 +87,7 @@ export function* executeConsulTxn(
 
 /** For a valid transaction in which every operation only reads. `reader` must not change meanwhile. */
 export function* readConsulTxn(reader: StateReader, command: RestrictedTxn): Steps<CommandResult> {
-  return (yield* executeConsulTxn(new PendingState(reader), readCounters(reader), command)).result;
+  return (yield* executeConsulTxn(guardedCopy(reader), readCounters(reader), command)).result;
 }
 
 class Draft {

@@ -10,6 +10,7 @@ import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { type EventIndexLimits, THRESHOLDS } from "../../model/thresholds.ts";
+import { openDeletion } from "../deletions/open-deletion.ts";
 import { readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { comparePlaces, EventSegment } from "./event-segment.ts";
@@ -42,20 +43,32 @@ export class EventIndex {
 
   /**
    * Takes a step of a few ms from `from`, which must not be compacted, towards the end of revision
-   * `last`. Finds at most `limit` parts.
+   * `last`. Finds at most `limit` parts. An open deletion up to `last` must have passed the range.
    */
   find(range: KeyRange, from: EventPlace, last: number, limit: number): FoundEvents {
     const end = { revision: last + 1, part: 0 };
     const texts = { from: latin1(range.from), to: range.to ? latin1(range.to) : "\u0100" };
     const places: EventPlace[] = [];
+    // No segment may span the parts that an open deletion has yet to write.
+    const gap = openDeletion(this.#state);
     let next = from;
     for (let looks = 0; looks < LOOKS_MAX && comparePlaces(next, end) < 0; looks++) {
+      if (next.revision === gap?.revision && next.part >= gap.part) {
+        next = { revision: gap.revision + 1, part: 0 };
+        continue;
+      }
       let segment = this.#segments[this.#placeOf(next)];
       if (segment === undefined || comparePlaces(next, segment.from) < 0) {
         if (looks > 0) break;
         const revision = this.#jump(range, from, last);
         if (revision !== undefined) return this.#readFirstPart(revision, last);
-        segment = this.#make(from, segment?.from ?? end, last);
+        const until = segment?.from ?? end;
+        const isCut = gap && comparePlaces(from, gap) < 0 && comparePlaces(gap, until) < 0;
+        segment = this.#make(
+          from,
+          isCut ? { revision: gap.revision, part: gap.part } : until,
+          last,
+        );
       }
       for (const place of segment.placesOf(texts)) {
         if (comparePlaces(place, from) < 0 || place.revision > last) continue;

@@ -8,6 +8,7 @@
  * revisions, and then their events. A record keeps its place in that order while newer ones replace
  * it. So the work can be done in steps, between which the state changes.
  */
+
 import { ByteWriter, crc32 } from "@caucus/base";
 import {
   dataBounds,
@@ -25,6 +26,7 @@ import type { StateReader } from "../../model/state-store.ts";
 import { THRESHOLDS } from "../../model/thresholds.ts";
 import { CONSUL_FIELDS } from "../../wire/consul-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { completeRevision } from "../deletions/open-deletion.ts";
 import { completeRecords, type StoredEntry } from "../keys/key-records.ts";
 import { RowCursor } from "../keys/row-cursor.ts";
 import { readCounters } from "../state-meta.ts";
@@ -85,6 +87,8 @@ export class HistoryHash {
     const { latest, oldest } = this.#span;
     const problem = revisionProblem(this.#reader, oldest) ?? revisionProblem(this.#reader, latest);
     if (problem !== undefined) return { kind: "unreadable", problem };
+    const current = completeRevision(this.#reader);
+    if (latest > current) return { kind: "unreadable", problem: { kind: "future", current } };
     if (this.#next !== undefined) this.#hashRecords();
     else if (this.#hashEvents()) return { kind: "done", hash: this.#hash };
     return { kind: "unfinished" };

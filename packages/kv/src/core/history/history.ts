@@ -125,7 +125,10 @@ function readSmallRevisions(
     const key = eventsKey(first + found.length, 0);
     const value = reader.get(key);
     if (value === undefined || value.length >= WHOLE_REVISION_BYTES) return undefined;
-    found.push(eventsIn({ key, value }));
+    const part = eventsIn({ key, value });
+    // K190: a deletion in slices begins with an empty part.
+    if (part.events.length === 0) return undefined;
+    found.push(part);
   }
   return found;
 }

@@ -56,7 +56,9 @@ export class KeyChanges {
   /** The part of the events that is being filled, and the size of its keys. */
   #events: KeyEvent[] = [];
   #eventKeyBytes = 0;
-  #parts = 0;
+  #parts: number;
+  /** A slice adds to a revision that readers know already, so its history can't be written ahead (K139). */
+  readonly #isSlice: boolean;
   /** What the history has grown by. */
   #historyBytes = 0;
   /** The size of the records that K113 limits. */
@@ -67,11 +69,19 @@ export class KeyChanges {
   /** Whether the command did anything. Without a history, this alone makes a revision. */
   #hasChanged: boolean = false;
 
-  constructor(state: PendingState, counters: StateCounters) {
+  /** `firstPart` is above 0 for a slice of a deletion. */
+  constructor(state: PendingState, counters: StateCounters, firstPart = 0) {
+    this.#parts = firstPart;
+    this.#isSlice = firstPart > 0;
     this.#state = state;
     this.#counters = counters;
     this.#revision = counters.revision + 1;
     this.#hasHistory = counters.level >= STATE_LEVEL.history;
+  }
+
+  /** The number of the part of the events that would follow. */
+  get nextPart(): number {
+    return this.#parts;
   }
 
   /** The key dies with `lease`, which must exist; 0 for none. Check `denialOfPuts` first. */
@@ -119,7 +129,7 @@ export class KeyChanges {
   /** Deletes a key whose stored record is known, as one of perhaps very many. */
   deleteStored(key: Uint8Array, bytes: Uint8Array, kind: DeletionKind = "delete"): void {
     this.#delete(oldKey(key, dataKey(key), undefined, bytes), kind);
-    this.#state.pack();
+    if (!this.#isSlice) this.#state.pack();
   }
 
   /** The operations may name a key again and again. Does nothing if there is a `replacingProblem`. */
@@ -223,7 +233,7 @@ export class KeyChanges {
 
   #delete(old: OldKey, kind: DeletionKind): void {
     const isSmall = (old.bytes?.length ?? 0) <= reachAt(this.#counters.level).unheldRecordBytes;
-    const isCopiedLater = isSmall && this.#state.copiesLater(old.stateKey);
+    const isCopiedLater = isSmall && !this.#isSlice && this.#state.copiesLater(old.stateKey);
     this.#state.delete(old.stateKey, old.text);
     this.#meter(old, 0);
     this.#addEvent(old, kind, undefined, false, isCopiedLater);

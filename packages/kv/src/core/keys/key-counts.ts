@@ -3,6 +3,7 @@
  * met in each segment, and the next one brings those numbers up to date from the events in between. So
  * neither a start nor a write does anything for it (docs/design/state.md).
  */
+
 import type { Steps } from "@caucus/base";
 import { dataBounds, eventsKey, parseEventsKey, userKey } from "../../model/key-layout.ts";
 import { compareBytes, isInside, type KeyRange, keyAfter } from "../../model/key-range.ts";
@@ -13,6 +14,7 @@ import {
   type Tally,
 } from "../../model/state-store.ts";
 import { visitGrowth } from "../../wire/record-codec.ts";
+import { isWithinReach, openDeletion } from "../deletions/open-deletion.ts";
 import { type EventPlace, eventRows, revisionProblem } from "../history/history.ts";
 import { KeySegments } from "./key-segments.ts";
 import { currentRevision, listRecords } from "./query.ts";
@@ -34,6 +36,8 @@ export class KeyCounts {
   #segments = new KeySegments();
   /** The segments include all events before this place. */
   #followed: EventPlace = { revision: 0, part: 0 };
+  /** The revision of the last deletion that a count has found open. */
+  #deletion = 0;
 
   /**
    * `state` may change in any way that continues its history. `stepKeys` is the size of a new segment,
@@ -50,8 +54,11 @@ export class KeyCounts {
     let count = 0;
     for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
       const now = currentRevision(this.#state);
+      const deletion = openDeletion(this.#state);
+      // Its events are incomplete, so they can't correct a count.
+      if (deletion && isWithinReach(deletion, range)) return yield* this.#list(range, revision);
       if (parts.at(-1)?.revision !== now) parts.push({ from, revision: now });
-      const step = this.#countFrom(from, range.to, this.#follow(now));
+      const step = this.#countFrom(from, range.to, this.#follow(now, deletion?.revision));
       count += step.count;
       from = step.next;
       if (from !== undefined) yield 1;
@@ -93,10 +100,14 @@ export class KeyCounts {
   }
 
   /** Takes the segments one step towards the latest revision, and says whether they have reached it. */
-  #follow(now: number): boolean {
+  #follow(now: number, deletion: number = this.#deletion): boolean {
     const behind = now + 1 - this.#followed.revision;
     if (behind === 0) return true;
-    const isLost = revisionProblem(this.#state, this.#followed.revision - 1) !== undefined;
+    // The segments would miss the later slices of an open deletion, so none of its range may remain.
+    const isLost =
+      deletion !== this.#deletion ||
+      revisionProblem(this.#state, this.#followed.revision - 1) !== undefined;
+    this.#deletion = deletion;
     // From far behind, scanning anew is faster than reading all events.
     if (isLost || (behind > this.#stepKeys && 2 * behind > this.#segments.counted)) {
       this.#segments = new KeySegments();

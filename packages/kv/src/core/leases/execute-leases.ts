@@ -22,6 +22,7 @@ import { changeHoldings } from "../auth/quota-records.ts";
 import { done, type Executed, refused } from "../command-type.ts";
 import { endSession } from "../consul/end-sessions.ts";
 import type { SessionLease } from "../consul/session-records.ts";
+import { hasEndedWithKey } from "../deletions/open-deletion.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import { reachAt } from "../keys/reach.ts";
 import type { PendingState } from "../pending-state.ts";
@@ -165,7 +166,7 @@ export function checkpoint(state: PendingState, { leases }: CheckpointLeases): n
   let changed = 0;
   for (const { grant, lease, remainingMs } of leases) {
     const record = readLease(state, lease);
-    if (record?.grant !== grant) continue;
+    if (record?.grant !== grant || hasEndedWithKey(state, lease, record)) continue;
     const limited = Math.min(remainingMs, record.ttlMs);
     const kept = limited === record.ttlMs ? adopted(record) : record;
     if (kept === record && record.remainingMs === limited) continue;

@@ -74,6 +74,7 @@ export const LEASE_COMMANDS: CommandFamily<LeaseCommand> = {
     number: 18,
     level: STATE_LEVEL.history,
     isStandalone: true,
+    isUnguarded: true,
     fields: { leases: listOf(CHECKPOINT, atMost(CHECKPOINT_LEASES_MAX, "leases", 10)) },
     problem: ({ leases }) => countProblem(leases.length, CHECKPOINT_LEASES_MAX),
     permissions: () => [TO_BE_MEMBER],

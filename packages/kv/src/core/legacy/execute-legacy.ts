@@ -18,6 +18,7 @@ import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { isTrue } from "../../model/txn.ts";
 import { done, type Executed, refused } from "../command-type.ts";
+import { deleteLoneRange } from "../deletions/sliced-deletion.ts";
 import { findRows } from "../keys/find-keys.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import { getRecord } from "../keys/key-records.ts";
@@ -45,6 +46,7 @@ export function* deleteRange(
   counters: StateCounters,
   command: DeleteRange,
 ): Steps<Executed> {
+  if (state.slicing) return yield* deleteLoneRange(state, counters, command, "done");
   const { keyBytes: keyBytesMax, rangeKeys, unheldRecordBytes } = reachAt(counters.level);
   const keysMax = counters.level < STATE_LEVEL.history ? OPERATIONS_MAX : rangeKeys;
   const copy = new PendingState(state);

@@ -30,7 +30,14 @@ import { denialOfPuts } from "../leases/execute-leases.ts";
 import { readLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { leaseIdProblem, numberProblem } from "../validate-fields.ts";
-import { changePlace, claimKey, holdsLock, readPlace, readQueue } from "./lock-queue.ts";
+import {
+  changePlace,
+  checkClaimPassed,
+  claimKey,
+  holdsLock,
+  readPlace,
+  readQueue,
+} from "./lock-queue.ts";
 
 type ClaimName = Pick<AcquireLock, "lock" | "lease">;
 
@@ -116,9 +123,11 @@ function onClaim<C extends ClaimName>(
 ): CommandType<C>["execute"] {
   return (state, counters, command) => {
     const { lease, lock } = command;
-    return readLease(state, lease) === undefined
-      ? refused(counters, "lease-not-found", `lease ${lease} does not exist`)
-      : run(state, counters, command, readPlace(state, lock, lease));
+    if (readLease(state, lease) === undefined)
+      return refused(counters, "lease-not-found", `lease ${lease} does not exist`);
+    if (counters.deletion !== undefined)
+      for (const each of [lease, readQueue(state, lock).first]) checkClaimPassed(state, lock, each);
+    return run(state, counters, command, readPlace(state, lock, lease));
   };
 }
 

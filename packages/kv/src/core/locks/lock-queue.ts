@@ -3,14 +3,16 @@
  * whichever command writes them. It is a doubly linked list, so that everything takes a few point
  * reads: a scan from the front would have to pass what all earlier holders have left in storage.
  */
+
 import { DecodeError, encodeUtf8, latin1 } from "@caucus/base";
 import { placeKey, QUEUE_BOUNDS, queueKey, queueLock } from "../../model/key-layout.ts";
-import { type KeyRange, keyAfter, prefixEnd } from "../../model/key-range.ts";
+import { type KeyRange, keyAfter, prefixEnd, rangeOf } from "../../model/key-range.ts";
 import type { FencingToken } from "../../model/lock-command.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { PlaceRecord, QueueRecord } from "../../model/state-records.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { PLACE_RECORD, QUEUE_RECORD } from "../../wire/lock-codec.ts";
+import { checkPassed, isBeingDeleted, openDeletion } from "../deletions/open-deletion.ts";
 import { getRecord } from "../keys/key-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
@@ -137,7 +139,20 @@ export function readLock(reader: PointReader, lock: Uint8Array): LockReading {
 
 /** K72: whether exactly this claim holds this lock. Takes two point reads. */
 export function holdsLock(reader: PointReader, { lock, token }: FencingToken): boolean {
-  return readPlace(reader, lock, readQueue(reader, lock).first)?.token === token;
+  const { first } = readQueue(reader, lock);
+  const isFirst = readPlace(reader, lock, first)?.token === token;
+  if (isFirst) return !(openDeletion(reader) && isBeingDeleted(reader, claimKey(lock, first)));
+  checkClaimPassed(reader, lock, first);
+  return false;
+}
+
+/**
+ * K191: a claim stays in the queue until a slice deletes its key, so call this before relying on its place.
+ * @throws DeletionInTheWay
+ */
+export function checkClaimPassed(reader: PointReader, lock: Uint8Array, lease: bigint): void {
+  if (lease !== 0n && openDeletion(reader))
+    checkPassed(reader, rangeOf({ key: claimKey(lock, lease) }));
 }
 
 export interface LockListing {

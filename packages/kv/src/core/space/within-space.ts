@@ -5,11 +5,8 @@
  */
 import type { Steps } from "@caucus/base";
 import type { LeaderStamps } from "../../model/command.ts";
-import { SPACE_KEY } from "../../model/key-layout.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import type { PointReader } from "../../model/state-store.ts";
-import { recordCodec, struct, VARINT } from "../../wire/field-codec.ts";
 import { authorize } from "../auth/authorize.ts";
 import { type Allowed, executeAllowed } from "../auth/owners.ts";
 import { toHave } from "../auth/required-permission.ts";
@@ -18,23 +15,7 @@ import { compact } from "../history/compaction.ts";
 import { PendingState } from "../pending-state.ts";
 import { isBulkDeletion, mayEndSessions } from "./bulk-deletions.ts";
 import { SpaceMeter, UNMETERED_KEYS } from "./space-meter.ts";
-
-interface SpaceUse {
-  /** The sum over all deletions that had a stamp. It never falls. */
-  readonly spentBytes: number;
-  /** The revision of the last deletion that has compacted the history; 0 if none has. */
-  readonly compactingRevision: number;
-}
-
-const SPACE_RECORD = recordCodec(
-  "use of disk space",
-  struct<SpaceUse>({ spentBytes: VARINT, compactingRevision: VARINT }),
-);
-
-export function readSpaceUse(reader: PointReader): SpaceUse {
-  const bytes = reader.get(SPACE_KEY);
-  return bytes ? SPACE_RECORD.decode(bytes) : { spentBytes: 0, compactingRevision: 0 };
-}
+import { readSpaceUse, writeSpaceUse } from "./space-use.ts";
 
 export function executeWithinSpace(
   state: PendingState,
@@ -96,6 +77,6 @@ function* executeMetered(
   const before = readSpaceUse(state);
   const spentBytes = before.spentBytes + meter.bytes;
   const compactingRevision = meter.copiesValues ? before.compactingRevision : after.revision;
-  state.put(SPACE_KEY, SPACE_RECORD.encode({ spentBytes, compactingRevision }));
+  writeSpaceUse(state, { spentBytes, compactingRevision });
   return { result, counters: meter.copiesValues ? after : compact(after, after.revision) };
 }

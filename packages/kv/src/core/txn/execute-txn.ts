@@ -2,6 +2,7 @@
  * K61: executes a transaction on a copy of the state. The state itself changes only once everything
  * has succeeded, so it does not matter at which operation a transaction is refused.
  */
+
 import { assertNever, finishSteps, type Steps } from "@caucus/base";
 import { COMMAND_BYTES_MAX } from "../../model/command.ts";
 import { dataBounds, dataKey, userKey } from "../../model/key-layout.ts";
@@ -15,6 +16,7 @@ import type {
   OperationResult,
   PutResult,
 } from "../../model/result.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { heldBytes, type StateReader, type StateRecord } from "../../model/state-store.ts";
 import { THRESHOLDS } from "../../model/thresholds.ts";
@@ -28,6 +30,9 @@ import {
   type Txn,
 } from "../../model/txn.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { guardedCopy } from "../deletions/deletion-guard.ts";
+import { deleteLoneRange } from "../deletions/sliced-deletion.ts";
+import { loneRangeOf } from "../deletions/slicing.ts";
 import { revisionProblem } from "../history/history.ts";
 import { type FoundKey, findRows, selectKeys } from "../keys/find-keys.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
@@ -49,7 +54,12 @@ export function* executeTxn(
   command: Txn,
 ): Steps<Transacted> {
   const run = new TransactRun(state, counters);
-  const { results, succeeded } = yield* run.run(command);
+  const succeeded = yield* run.choose(command);
+  const branch = succeeded ? command.success : command.failure;
+  const range = state.slicing && loneRangeOf(branch);
+  if (range !== undefined && run.limits.refusal === undefined)
+    return yield* deleteLoneRange(state, counters, range, succeeded ? "success" : "failure");
+  const results = yield* run.run(branch);
   run.checkPuts(state);
   if (run.limits.refusal !== undefined) return { result: run.limits.refusal, counters };
   const after = yield* run.finish(state);
@@ -65,7 +75,7 @@ export function readTransaction(reader: StateReader, command: Txn): CommandResul
 
 /** {@link readTransaction} in steps, between which `reader` must not change. */
 export function* readInSteps(reader: StateReader, command: Txn): Steps<CommandResult> {
-  return (yield* executeTxn(new PendingState(reader), readCounters(reader), command)).result;
+  return (yield* executeTxn(guardedCopy(reader), readCounters(reader), command)).result;
 }
 
 /** Whether no branch of the transaction could change anything. */
@@ -81,20 +91,25 @@ class TransactRun {
   readonly #now: PendingState;
   readonly #changes: KeyChanges;
   readonly #puts: { readonly key: Uint8Array; readonly lease: bigint }[] = [];
+  readonly #refusesEarly: boolean;
   readonly limits: TxnLimits;
 
   constructor(state: StateReader, counters: StateCounters) {
     this.#before = state;
     this.#now = new PendingState(state);
     this.#changes = new KeyChanges(this.#now, counters);
+    this.#refusesEarly = counters.level >= STATE_LEVEL.slicedDeletions;
     this.limits = new TxnLimits(counters.level);
   }
 
-  *run({ conditions, failure, success }: Txn): Steps<BranchResult> {
-    let succeeded = true;
-    for (const condition of conditions) succeeded &&= yield* this.#holds(condition);
+  /** Returns whether all conditions hold. */
+  *choose({ conditions }: Txn): Steps<boolean> {
+    for (const condition of conditions) if (!(yield* this.#holds(condition))) return false;
+    return true;
+  }
+
+  *run(operations: readonly KeyOperation[]): Steps<OperationResult[]> {
     const results: OperationResult[] = [];
-    const operations = succeeded ? success : failure;
     if (operations.length > 1) this.#now.prefetch(operations, keyOfPut);
     for (const operation of operations) {
       if (this.limits.refusal !== undefined) break;
@@ -110,12 +125,18 @@ class TransactRun {
           results.push(yield* this.#delete(operation));
           break;
         case "transact":
-          results.push(yield* this.run(operation));
+          results.push(yield* this.#nested(operation));
           break;
         default:
           assertNever(operation);
       }
     }
+    return results;
+  }
+
+  *#nested(txn: Txn): Steps<BranchResult> {
+    const succeeded = yield* this.choose(txn);
+    const results = yield* this.run(succeeded ? txn.success : txn.failure);
     return { kind: "transact", succeeded, results };
   }
 
@@ -219,6 +240,7 @@ class TransactRun {
         previousBytes += answerBytes(key, record);
         previous.push({ key, record });
       }
+      if (previousBytes > COMMAND_BYTES_MAX && this.#refusesEarly) break;
       this.#changes.deleteStored(key, value);
       count++;
       work += deletionWork(key, value);
@@ -227,7 +249,7 @@ class TransactRun {
       work = 0;
     }
     yield work;
-    // Only now, because too many keys are the first reason to refuse.
+    // Only now, because below state level 14, too many keys are the first reason to refuse.
     for (const { key, record } of previous) this.limits.answer(key, record);
     if (!("key" in keys)) this.limits.addDeleted(keys, count);
     return { kind: "delete", count, previous };

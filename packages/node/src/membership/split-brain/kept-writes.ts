@@ -1,3 +1,4 @@
+/** Reads the writes that only a yielding cluster has, so that an operator can repeat them. */
 import { assert } from "@caucus/base";
 import {
   type KeyEntry,
@@ -7,6 +8,7 @@ import {
   type StateReader,
   type StateStore,
 } from "@caucus/kv";
+import { isBeingDeleted } from "@caucus/kv/internal";
 import type { LogIndex, LogReader } from "@caucus/raft";
 import { replayLog } from "../../replica/replay-log.ts";
 
@@ -67,7 +69,8 @@ export function* writeLines(state: StateReader): Generator<string> {
   let from: Uint8Array | undefined = new Uint8Array(0);
   while (from !== undefined) {
     const { entries, next } = listRecords(state, { from, to: undefined, limit: PAGE_RECORDS });
-    if (entries.length > 0) yield entries.map(lineOf).join("");
+    const kept = entries.filter(({ key }) => !isBeingDeleted(state, key));
+    if (kept.length > 0) yield kept.map(lineOf).join("");
     from = next;
   }
 }

@@ -1,5 +1,5 @@
 import { type Command, isSwept, readCounters, STATE_LEVEL } from "@caucus/kv";
-import { planCompactionOnDisks } from "@caucus/kv/internal";
+import { completeRevision, planCompactionOnDisks } from "@caucus/kv/internal";
 import { type MemberContext, submitAsMember } from "../member-job.ts";
 import { LockDelayClock } from "../time/lock-delay-clock.ts";
 
@@ -56,8 +56,9 @@ export class HistoryKeeper {
     if (level < STATE_LEVEL.history) return undefined;
     if (!isSwept(history)) return { kind: "sweep-history" };
     const { elapsedMs } = time.stamps();
-    const revision = planCompactionOnDisks(state, elapsedMs, disk?.isHistoryTooLarge === true);
-    if (revision !== undefined) return { kind: "compact", revision };
+    const planned = planCompactionOnDisks(state, elapsedMs, disk?.isHistoryTooLarge === true);
+    const revision = Math.min(planned ?? 0, completeRevision(state));
+    if (revision > history.compactedRevision) return { kind: "compact", revision };
     // With nothing to sweep, this entry only records the time.
     return this.#delays.needsEntry(state, elapsedMs) ? { kind: "sweep-history" } : undefined;
   }

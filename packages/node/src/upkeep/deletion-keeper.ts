@@ -1,0 +1,54 @@
+import { openDeletion, THRESHOLDS } from "@caucus/kv/internal";
+import { type MemberContext, type MemberJob, submitAsMember } from "./member-job.ts";
+
+const LOOK_EVERY_MS = 100;
+/**
+ * So many slices are in the log at a time. A write waits for all of them, but with one in each round trip,
+ * members that are 40 ms apart would delete only 6,000 keys a second.
+ */
+const SLICES_UNDER_WAY = 4;
+
+type DeletionKeeperParts = Pick<
+  MemberContext,
+  "clock" | "raft" | "rest" | "signal" | "sleep" | "state" | "writes"
+>;
+
+/** N352: while this node leads, carries out the open deletion, whoever has begun it. */
+export class DeletionKeeper implements MemberJob {
+  readonly #parts: DeletionKeeperParts;
+
+  constructor(parts: DeletionKeeperParts) {
+    this.#parts = parts;
+  }
+
+  /** It names no key, because anybody may ask `/readyz`. */
+  get warning(): string | undefined {
+    const { signal, state } = this.#parts;
+    const deletion = signal.aborted ? undefined : openDeletion(state);
+    return (
+      deletion &&
+      `the large deletion of revision ${deletion.revision} is under way, and has deleted ${deletion.keys} keys; requests that touch the rest of its range wait`
+    );
+  }
+
+  async run(): Promise<void> {
+    const { rest, signal } = this.#parts;
+    for (; !signal.aborted; await rest(LOOK_EVERY_MS))
+      if (this.#isDue()) await Promise.all(Array.from({ length: SLICES_UNDER_WAY }, this.#slice));
+  }
+
+  /** A slice that comes after the last one does nothing. */
+  readonly #slice = async (): Promise<void> => {
+    const command = { kind: "continue-deletion", keysMax: THRESHOLDS.sliceKeys } as const;
+    while (this.#isDue()) {
+      const outcome = await submitAsMember(this.#parts, command);
+      if (outcome.kind !== "applied") await this.#parts.sleep(LOOK_EVERY_MS);
+    }
+  };
+
+  #isDue(): boolean {
+    const { raft, signal, state } = this.#parts;
+    const leads = !signal.aborted && raft.driver.view().role === "leader";
+    return leads && openDeletion(state) !== undefined;
+  }
+}
