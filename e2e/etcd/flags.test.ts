@@ -110,12 +110,16 @@ const ALONE: Rows<Member> = {
       );
     assert.equal(await status(`${etcdAddr}/v3/maintenance/status`, "other.example", "POST"), 200);
   },
-  async "--warning-apply-duration"({ log, node }) {
+  async "--warning-apply-duration"({ etcdAddr, log, node }) {
     await eventually("a slow request is logged", async () => {
       await node.client.write("large", "x".repeat(2 ** 19));
       assert.match(log(), /\/api\/.*slow request/);
     });
-    assert.match(log(), /KV\/Txn.*slow request/);
+    const success = [{ request_put: { key: base64("large"), value: base64("x".repeat(2 ** 19)) } }];
+    await eventually("a slow transaction is logged", async () => {
+      await must(etcdAddr, "kv/txn", { success });
+      assert.match(log(), /KV\/Txn.*slow request/);
+    });
   },
   "--log-level": async ({ log }) =>
     assert.deepEqual([/"level":40/.test(log()), /"level":30/.test(log())], [true, false]),
