@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
-import { ask, RegistryCluster } from "@caucus/cli/testing";
+import { type Endpoint, RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { temporaryFolder } from "../../testing/programs.ts";
 import { ConsulApi } from "../consul-api.ts";
@@ -75,34 +75,35 @@ test("H186: a deleted token or a narrowed policy ends the open waits, also on an
   await as(root).ok("PUT kv/app/a", "x");
   await as(root).ok("PUT session/create", {});
   const all = `${DISCOVER} key_prefix "app/" { policy = "read" } session_prefix "" { policy = "read" }`;
-  const paths = [
-    "kv/app/a?",
-    "kv/app/?recurse",
-    "kv/?keys",
-    "session/list?",
-    "health/service/caucus?",
-    "catalog/nodes?",
-  ];
-  const waiting = async () =>
-    Number(
-      /registry_reads_waiting (\d+)/.exec(
-        String((await ask(cluster.members.node(1), "/metrics/prometheus")).body),
-      )?.[1],
-    );
+  const ofState = ["kv/app/a?", "kv/app/?recurse", "kv/?keys", "session/list?"];
+  const ofRegistry = ["health/service/caucus?", "catalog/nodes?"];
+  const member = cluster.members.node(1);
+  const scraper = { authorization: `Bearer ${await cluster.token("scrapers", "metrics")}` };
+  const waitingAt = async (node: Endpoint) => {
+    const { text } = await new ConsulApi(node, scraper).ask("/metrics/prometheus");
+    return /^caucus_registry_reads_waiting (\d+)/m.exec(text)?.[1] ?? text;
+  };
   for (const change of ["narrowed", "deleted"]) {
     const { accessor, policy, secret } = await tokenWith(change, all);
     const waits = [];
-    for (const node of [agent, cluster.members.node(1)])
-      for (const path of paths) {
+    // A new agent may count as cut off at first. The end of that wakes its waits, unless they accept stale data.
+    for (const [node, mode] of [
+      [agent, "stale"],
+      [member, ""],
+    ] as const)
+      for (const path of [...ofState, ...ofRegistry.map((each) => each + mode)]) {
         const { index, status } = await as(secret, node).ask(path);
         assert.equal(status, 200, path);
         waits.push(as(secret, node).ask(`${path}&index=${index}&wait=10m`));
       }
-    await eventually("the last queries wait", async () => (await waiting()) === 2);
+    for (const node of [agent, member])
+      await eventually("the last queries wait", async () =>
+        assert.equal(await waitingAt(node), "2"),
+      );
     if (change === "deleted") await as(root).ok(`DELETE acl/token/${accessor}`);
     else await as(root).ok(`PUT acl/policy/${policy}`, { Name: change, Rules: "" });
     const narrowed = ["403", "404", "200 []", "200 []", "200 []", "200 []"];
-    const expected = change === "deleted" ? paths.map(() => "403") : narrowed;
+    const expected = change === "deleted" ? narrowed.map(() => "403") : narrowed;
     const answers = (await Promise.all(waits)).map(({ status, text }) =>
       status === 200 ? `200 ${text}` : `${status}`,
     );
