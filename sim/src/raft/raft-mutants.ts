@@ -298,8 +298,8 @@ const STATE: readonly Mutant[] = [
     "effects written before the entry that has them",
     raft(
       "driver/raft-driver",
-      "if (output.persist !== undefined)\n            this.#write(output.persist);\n        this.#apply(output.committed);",
-      "this.#apply(output.committed);\n        if (output.persist !== undefined)\n            this.#write(output.persist);",
+      "if (output.persist !== undefined)\n            this.#write(output.persist);\n        this.#applier.apply(output.committed);",
+      "this.#applier.apply(output.committed);\n        if (output.persist !== undefined)\n            this.#write(output.persist);",
     ),
   ),
   mutant(

@@ -8,7 +8,6 @@
  * further.
  */
 import { assert, BoundedQueue, type Logger, silentLogger } from "@caucus/base";
-import type { SnapshotMeta } from "../core/configuration.ts";
 import type { Entry } from "../core/entry.ts";
 import { copyBytes } from "../core/given-bytes.ts";
 import type { LogIndex, MemberKey, Term } from "../core/identity.ts";
@@ -21,17 +20,11 @@ import type { ReadStall } from "../core/reads/read-stall.ts";
 import type { Appended } from "../core/requests.ts";
 import type { FullDisks } from "../core/roles/full-disks.ts";
 import { currentParts, type OldDriverParts } from "../deprecated.ts";
-import { ApplyTurns } from "./apply-turns.ts";
 import { BatchTimer, type EntryStages } from "./batch-timer.ts";
 import type { RaftDriverParts } from "./driver-config.ts";
 import { DriverLog, lostCommits } from "./driver-log.ts";
-import {
-  checkCallback,
-  checkIndex,
-  checkRequest,
-  copyEntry,
-  copyMessage,
-} from "./given-arguments.ts";
+import { EntryApplier } from "./entry-applier.ts";
+import { checkCallback, checkIndex, checkRequest, copyMessage } from "./given-arguments.ts";
 import { LagMeter } from "./lag-meter.ts";
 import { LogCompactor } from "./log-compactor.ts";
 import type {
@@ -44,13 +37,7 @@ import type {
 import { PendingAdmin } from "./pending-admin.ts";
 import { PendingProposals } from "./pending-proposals.ts";
 import { PendingReads } from "./pending-reads.ts";
-import type {
-  AppliedEntry,
-  PeerHandler,
-  SnapshotHeader,
-  SnapshotInstall,
-  SnapshotReceiver,
-} from "./ports.ts";
+import type { PeerHandler, SnapshotHeader, SnapshotInstall, SnapshotReceiver } from "./ports.ts";
 import {
   copyOf,
   type DriverCounts,
@@ -82,18 +69,12 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #counts: MutableCounts = newCounts();
   readonly #batches: BatchTimer;
   readonly #lag: LagMeter;
-  readonly #applying: ApplyTurns<Result>;
+  readonly #applier: EntryApplier<Result>;
   readonly #log: DriverLog;
   readonly #turns: TurnScheduler;
   #nowMs: number;
   /** When the last output was taken. */
   #workedMs: number = Number.NEGATIVE_INFINITY;
-  /**
-   * Index up to which the state machine has actually applied entries or installed a
-   * snapshot. Reads wait for it.
-   */
-  #appliedIndex: LogIndex;
-  #appliedTerm: Term;
   /** Whether the core's clock may be further behind than one tick. */
   #isResting: boolean = false;
   #isStopped: boolean = false;
@@ -149,15 +130,14 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#inbox = new BoundedQueue(driverConfig.inboxMax);
     this.#proposals = new PendingProposals(driverConfig.proposalsMax, this.#counts.proposals);
     this.#reads = new PendingReads(driverConfig.readersMax, this.#counts.reads);
-    this.#applying = new ApplyTurns(
-      stateMachine,
-      () => parts.nowMs(),
-      (ms) => this.#raft.expectSlowDisk(ms),
-    );
+    this.#applier = new EntryApplier(parts, this.#raft, {
+      compactor: this.#compactor,
+      proposals: this.#proposals,
+      admin: this.#admin,
+      snapshots: this.#snapshots,
+    });
     this.#lag = new LagMeter(raftConfig.electionTimeoutMs);
     this.#batches = new BatchTimer((latencyMs) => parts.observer?.committed?.(latencyMs));
-    this.#appliedIndex = stateMachine.opened.index;
-    this.#appliedTerm = stateMachine.opened.term;
   }
 
   /** Call this every `tickMs`, or when `tickBy` has asked for it. */
@@ -317,7 +297,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   compact(upTo: LogIndex = Number.MAX_SAFE_INTEGER): LogIndex {
     checkIndex("upTo", upTo);
     if (!this.#isStopped) {
-      this.#compactor.compactTo(upTo, this.#appliedIndex, this.#snapshots.streamingIndex());
+      this.#compactor.compactTo(upTo, this.#applier.index, this.#snapshots.streamingIndex());
     }
     return this.#raft.view().compactedIndex;
   }
@@ -356,8 +336,8 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
 
   status(): RaftStatus {
     return statusOf(this.#raft.view(), {
-      appliedIndex: this.#appliedIndex,
-      appliedTerm: this.#appliedTerm,
+      appliedIndex: this.#applier.index,
+      appliedTerm: this.#applier.term,
       peers: this.#raft.peers(),
       lag: this.#lag.lag(this.#nowMs),
       isReceivingSnapshot: this.#snapshots.isReceiving,
@@ -377,7 +357,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
 
   /** R43: whether the state machine is in the midst of an entry that takes it many turns. */
   isApplyingLongEntry(): boolean {
-    return this.#applying.isUnderWay;
+    return this.#applier.turns.isUnderWay;
   }
 
   /** @internal See {@link Raft.boundedEntries}. */
@@ -489,20 +469,20 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
 
   /** Takes one output from the core and carries it out. */
   #work(): void {
-    const appliedBefore = this.#appliedIndex;
+    const appliedBefore = this.#applier.index;
     this.#workedMs = this.#nowMs;
     const output = this.#raft.takeOutput();
     this.#send(output.messages);
     if (output.persist !== undefined) this.#write(output.persist);
-    this.#apply(output.committed);
+    this.#applier.apply(output.committed);
     this.#answer(output);
     for (const to of output.snapshotTargets) this.#snapshots.send(to);
-    this.#compactor.maybeCompact(this.#appliedIndex, this.#snapshots.streamingIndex());
+    this.#compactor.maybeCompact(this.#applier.index, this.#snapshots.streamingIndex());
     // R42: asking a state machine again at once that has taken nothing would be a busy loop.
     const isHeldUp =
       output.committed.length > 0 &&
-      this.#appliedIndex === appliedBefore &&
-      !this.#applying.isWorking;
+      this.#applier.index === appliedBefore &&
+      !this.#applier.turns.isWorking;
     if ((this.#raft.hasMoreToApply() && !isHeldUp) || this.#reads.isRoundDue()) this.#turns.soon();
     this.#turns.whenDue();
   }
@@ -528,7 +508,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
           this.storageFailed(error);
           return;
         }
-        if (snapshot !== undefined) this.#installed(snapshot);
+        if (snapshot !== undefined) this.#applier.installed(snapshot);
         this.#batches.persisted(sequence, this.#parts.nowMs());
         this.#raft.persisted(sequence);
         this.#turns.soon();
@@ -536,52 +516,21 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     });
   }
 
-  #installed(meta: SnapshotMeta): void {
-    this.#parts.stateMachine.installed(meta);
-    this.#appliedIndex = meta.index;
-    this.#appliedTerm = meta.term;
-    this.#applying.installed();
-    this.#snapshots.installed();
-    this.#proposals.skipped(meta.index);
-    this.#parts.observer?.applied?.(meta.index);
-  }
-
-  #apply(committed: readonly Entry[]): void {
-    if (committed.length === 0) return;
-    const offered: AppliedEntry[] = committed.map((entry) => {
-      const { index, configuration } = this.#raft.configurationAt(entry.index);
-      const { index: at, term } = entry;
-      // The log may still send this entry to others after the state machine has changed its bytes.
-      const given = this.#parts.canShareBytes ? entry : copyEntry(entry);
-      return { entry: given, meta: { index: at, term, configuration, configurationIndex: index } };
-    });
-    const results = this.#applying.apply(offered);
-    assert(results.length <= committed.length, "there must be one result per applied entry");
-    this.#raft.postponeApply(committed.length - results.length);
-    const last = committed[results.length - 1];
-    if (last === undefined) return;
-    this.#appliedIndex = last.index;
-    this.#appliedTerm = last.term;
-    for (let position = 0; position < results.length; position++) {
-      const entry = committed[position] as Entry;
-      this.#compactor.applied(entry);
-      this.#proposals.applied(entry, results[position]);
-      this.#parts.observer?.result?.(entry.index, entry.term, results[position]);
-      this.#admin.applied(entry);
-    }
-    this.#parts.observer?.applied?.(last.index);
-  }
-
   #answer(output: Output): void {
     for (const { number, index } of output.reads) this.#reads.confirmed(number, index);
-    this.#reads.answer(this.#appliedIndex);
+    this.#reads.answer(this.#applier.index);
     const view = this.#raft.view();
     if (view.divergence !== undefined) throw lostCommits(view, view.divergence);
-    const isDelayed = this.#applying.isDelayed(this.#nowMs);
-    this.#lag.observe(view.watermark, this.#appliedIndex, isDelayed ? view.commitIndex : undefined);
+    const isDelayed = this.#applier.turns.isDelayed(this.#nowMs);
+    this.#lag.observe(
+      view.watermark,
+      this.#applier.index,
+      isDelayed ? view.commitIndex : undefined,
+    );
     this.#admin.settle(view, this.#nowMs);
     this.#batches.committed(view.commitIndex, view.role === "leader", this.#nowMs);
-    if (output.committed.length > 0) this.#batches.applied(this.#appliedIndex, this.#parts.nowMs());
+    if (output.committed.length > 0)
+      this.#batches.applied(this.#applier.index, this.#parts.nowMs());
     if (this.#log.look(view)) this.#parts.observer?.changed?.();
   }
 
