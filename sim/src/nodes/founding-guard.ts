@@ -1,4 +1,5 @@
 import type { Configuration, MemberKey } from "@caucus/raft";
+import { hasMajority } from "../raft/majority.ts";
 import { promiseOf } from "./checkers/exclusive-promise.ts";
 import type { NodesChecker } from "./checkers/nodes-checker.ts";
 import type { NodeMachine, NodesCluster } from "./node-machine.ts";
@@ -72,7 +73,7 @@ export class FoundingGuard {
    * Registers an operator's request for these voters. Returns false if a majority is already lost.
    */
   intend(voters: readonly MemberKey[]): boolean {
-    if (!this.#isMajorityWhole(voters, undefined)) return false;
+    if (!hasMajority(voters, (key) => this.isWhole(key))) return false;
     this.#intended.add(voters);
     this.#world.scheduler.after(INTENTION_MS, () => this.#intended.delete(voters));
     return true;
@@ -105,17 +106,13 @@ export class FoundingGuard {
 
   /** Whether a majority of directories stays intact in every configuration that may be in force. */
   #leavesMajorities(lost: MemberKey): boolean {
-    return this.voterSets().every((keys) => this.#isMajorityWhole(keys, lost));
+    const remains = (key: MemberKey): boolean => key !== lost && this.isWhole(key);
+    return this.voterSets().every((keys) => hasMajority(keys, remains));
   }
 
   voterSets(): readonly (readonly MemberKey[])[] {
     const configured = this.#configurations().flatMap(({ outgoing, voters }) => [voters, outgoing]);
     return [...configured, ...this.#promised(), ...this.#intended];
-  }
-
-  #isMajorityWhole(keys: readonly MemberKey[], lost: MemberKey | undefined): boolean {
-    const whole = keys.filter((key) => key !== lost && this.isWhole(key));
-    return keys.length === 0 || whole.length * 2 > keys.length;
   }
 
   /**

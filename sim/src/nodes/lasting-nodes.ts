@@ -3,16 +3,15 @@ import { Dice } from "../kernel/dice.ts";
 import {
   askAll,
   type LastingWorld,
-  latestLeader,
+  lastingTimes,
   type Phase,
 } from "../raft/lasting/lasting-world.ts";
+import { latestLeader } from "../raft/latest-leader.ts";
 import type { FoundingGuard } from "./founding-guard.ts";
 import type { NodesCluster } from "./node-machine.ts";
 import type { NodesNemesis } from "./nodes-nemesis.ts";
 import { SteadyHolder } from "./steady-holder.ts";
 
-/** Longer than the holder's lease, in election timeouts. */
-const STEADY_TIMEOUTS = 8;
 /** N102: a member that confirms no read trusts a token for so long, in ms. */
 const RIGHTS_STALE_MS = 10_000;
 /** Above the ids of all other leases. */
@@ -68,16 +67,14 @@ export class LastingNodes {
 
   #worldOf(cluster: string, holder: SteadyHolder): LastingWorld {
     const { guard, limitMs, nemesis, world } = this.#parts;
-    const { disk, isSecured, network, raft } = world.options;
-    const { electionTimeoutMs } = raft;
+    const times = lastingTimes(world.options);
     const { read, renew, write } = holder;
     return {
       ...world,
       dice: this.#dice,
       networks: [world.network, world.gossipNetwork],
-      electionTimeoutMs,
-      answerMs: 3 * electionTimeoutMs + 4 * Math.ceil(disk.syncMsMax + network.delayMsMax),
-      steadyMs: STEADY_TIMEOUTS * electionTimeoutMs + (isSecured ? RIGHTS_STALE_MS : 0),
+      ...times,
+      steadyMs: times.steadyMs + (world.options.isSecured ? RIGHTS_STALE_MS : 0),
       limitMs,
       write,
       reads: holder.hasLease ? { read, renewal: renew } : { read },

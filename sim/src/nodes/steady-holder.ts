@@ -1,12 +1,11 @@
 import { CaucusError, encodeUtf8 } from "@caucus/base";
 import { readStateLevel, STATE_LEVEL } from "@caucus/kv";
-import { CheckedCaller, type KeyValues, type Leases } from "@caucus/node";
+import type { KeyValues, Leases } from "@caucus/node";
 import type { LastingMachine, Request } from "../raft/lasting/lasting-world.ts";
 import type { NodesCluster } from "./node-machine.ts";
 import type { NodeProcess } from "./node-process.ts";
-import { asRoot } from "./token-life.ts";
+import { asRoot, callerWith, puttingToken } from "./token-life.ts";
 
-const HASH = "1".repeat(64);
 const TTL_TIMEOUTS = 6;
 const RENEWALS_PER_TTL = 4;
 const KEY = encodeUtf8("steady");
@@ -108,14 +107,8 @@ export class SteadyHolder {
     const process = this.#world.machineOf(machine.key)?.process;
     if (process === undefined || this.#isPreparing) return;
     this.#isPreparing = true;
-    if (this.#token !== undefined && !this.#hasToken) {
-      const record = {
-        kind: "token",
-        ...{ name: this.#token, label: "steady", hash: HASH, roles: ["writer"] },
-        ...{ isInvitation: false, createdAtMs: 0, expiresAtMs: 0, usedAtMs: 0 },
-      } as const;
-      this.#hasToken = (await asRoot(process, { kind: "put-auth-record", record })) !== undefined;
-    }
+    if (this.#token !== undefined && !this.#hasToken)
+      this.#hasToken = (await asRoot(process, puttingToken(this.#token, "steady"))) !== undefined;
     const timeoutMs = this.#ttlMs / 2;
     const command = { kind: "grant-lease", lease: this.#nextLease++, ttlMs: this.#ttlMs } as const;
     this.#lease = await this.#ask(machine, timeoutMs, (service) =>
@@ -133,11 +126,7 @@ export class SteadyHolder {
     if (process === undefined) return Promise.reject(new Error("it does not run"));
     return process.call(timeoutMs, (service) => {
       if (this.#token === undefined) return ask(service, process);
-      const credential = {
-        principal: { kind: "token", id: this.#token },
-        tokenHash: HASH,
-      } as const;
-      return ask(new CheckedCaller(process.member.access, credential, noop).keyValues, process);
+      return ask(callerWith(this.#token, process).keyValues, process);
     });
   }
 }

@@ -24,12 +24,7 @@ export class TokenLife {
 
   /** Returns whether the creation was acknowledged. */
   async create(process: NodeProcess): Promise<boolean> {
-    const record = {
-      kind: "token",
-      ...{ name: this.#id, label: "holder", hash: HASH, roles: ["writer"] },
-      ...{ isInvitation: false, createdAtMs: 0, expiresAtMs: 0, usedAtMs: 0 },
-    } as const;
-    return (await asRoot(process, { kind: "put-auth-record", record })) !== undefined;
+    return (await asRoot(process, puttingToken(this.#id, "holder"))) !== undefined;
   }
 
   async revoke(process: NodeProcess): Promise<void> {
@@ -81,8 +76,7 @@ export class TokenLife {
   /** N100: however far behind a node is, it does not refuse a token that is valid. */
   async #use(process: NodeProcess, use: (keyValues: KeyValues) => Promise<void>): Promise<void> {
     const { counters, suite } = this.#world;
-    const credential = { principal: { kind: "token", id: this.#id }, tokenHash: HASH } as const;
-    const { keyValues } = new CheckedCaller(process.member.access, credential, () => {});
+    const { keyValues } = callerWith(this.#id, process);
     try {
       await process.call(timeoutMs, () => use(keyValues));
       counters.add("token accepted");
@@ -107,6 +101,22 @@ export class TokenLife {
     const message = `token ${this.#id} ${what}, though entry ${this.#revoked?.index} has revoked it`;
     this.#world.suite.report("Revoked Means Revoked", message);
   }
+}
+
+/** The command that creates a token with the role `writer`. */
+export function puttingToken(id: string, label: string): Command {
+  const record = {
+    kind: "token",
+    ...{ name: id, label, hash: HASH, roles: ["writer"] },
+    ...{ isInvitation: false, createdAtMs: 0, expiresAtMs: 0, usedAtMs: 0 },
+  } as const;
+  return { kind: "put-auth-record", record };
+}
+
+/** A client of this process that has a token of {@link puttingToken}. */
+export function callerWith(id: string, process: NodeProcess): CheckedCaller {
+  const credential = { principal: { kind: "token", id }, tokenHash: HASH } as const;
+  return new CheckedCaller(process.member.access, credential, () => {});
 }
 
 /** Undefined unless the write was acknowledged. */

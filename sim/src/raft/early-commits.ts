@@ -1,8 +1,8 @@
 /** What can go wrong while a follower may know of a commit before its leader does (R50 to R53). */
-import { encodeUtf8 } from "@caucus/base";
 import type { Dice } from "../kernel/dice.ts";
 import type { RaftChecker } from "./checkers/raft-checker.ts";
 import type { FullDiskTrial } from "./full-disk-trial.ts";
+import { read, write } from "./idle-requests.ts";
 import type { RaftCluster, RaftMachine } from "./raft-machine.ts";
 import type { RaftNemesis } from "./raft-nemesis.ts";
 import type { RaftProcess } from "./raft-process.ts";
@@ -186,19 +186,4 @@ function tryDeposedLeader({ first, followers, pass, world }: Stage): void {
   read(side.at(-1), options.raft.electionTimeoutMs);
   pass(options.raft.electionTimeoutMs);
   join();
-}
-
-function write(leader: RaftProcess): void {
-  const command = { kind: "delete", key: encodeUtf8("never written") } as const;
-  leader.enter(() => leader.write(command, undefined, 1, () => {}));
-}
-
-function read(node: RaftProcess | undefined, timeoutMs: number, answered?: () => void): void {
-  node?.enter(() =>
-    node.read(
-      () => true,
-      timeoutMs,
-      (seen) => seen && answered?.(),
-    ),
-  );
 }

@@ -1,13 +1,10 @@
-import { encodeUtf8 } from "@caucus/base";
 import { Dice } from "../kernel/dice.ts";
-import type { LastingWorld } from "./lasting/lasting-world.ts";
+import { read, write } from "./idle-requests.ts";
+import { type LastingWorld, lastingTimes } from "./lasting/lasting-world.ts";
 import type { QuorumGuard } from "./quorum-guard.ts";
 import type { RaftCluster } from "./raft-machine.ts";
 import type { RaftNemesis } from "./raft-nemesis.ts";
 import type { RaftOperator } from "./raft-operator.ts";
-
-/** Long enough for a machine that flaps to leave and return twice, in election timeouts. */
-const STEADY_TIMEOUTS = 8;
 
 export interface LastingRaftParts {
   readonly world: RaftCluster;
@@ -20,36 +17,17 @@ export interface LastingRaftParts {
 /** A simulation of Raft, as the phases of lasting faults see it. */
 export function lastingRaft(parts: LastingRaftParts): LastingWorld {
   const { guard, limitMs, nemesis, operator, world } = parts;
-  const { disk, network, raft, seed } = world.options;
-  const { electionTimeoutMs } = raft;
   const full = new Set<string>();
   return {
     ...world,
-    dice: new Dice(seed, "lasting faults"),
+    dice: new Dice(world.options.seed, "lasting faults"),
     networks: [world.network],
-    electionTimeoutMs,
-    answerMs: 3 * electionTimeoutMs + 4 * Math.ceil(disk.syncMsMax + network.delayMsMax),
-    steadyMs: STEADY_TIMEOUTS * electionTimeoutMs,
+    ...lastingTimes(world.options),
     limitMs,
     // Raft forwards no write, so its clients go to the leader.
-    write(_machine, timeoutMs, answered) {
-      const leader = operator.leader();
-      const command = { kind: "delete", key: encodeUtf8("never written") } as const;
-      leader?.enter(() =>
-        leader.write(command, undefined, timeoutMs, ({ kind }) => kind === "applied" && answered()),
-      );
-    },
+    write: (_machine, timeoutMs, answered) => write(operator.leader(), timeoutMs, answered),
     reads: {
-      read({ key }, timeoutMs, answered) {
-        const node = world.machineOf(key)?.node;
-        node?.enter(() =>
-          node.read(
-            () => true,
-            timeoutMs,
-            (seen) => seen && answered(),
-          ),
-        );
-      },
+      read: ({ key }, timeoutMs, answered) => read(world.machineOf(key)?.node, timeoutMs, answered),
     },
     voterSets: () => guard.voterSets(),
     isIntact: (key) => guard.isIntact(key),

@@ -12,6 +12,7 @@ import {
 } from "@caucus/raft";
 import type { Counters } from "../kernel/counters.ts";
 import type { RaftChecker } from "./checkers/raft-checker.ts";
+import { hasMajority } from "./majority.ts";
 import type { RaftCounterName } from "./raft-floors.ts";
 
 interface Candidate {
@@ -60,9 +61,8 @@ export class QuorumGuard {
 
   /** Whether the cluster survives if this disk never comes back. */
   mayLose(lost: MemberKey): boolean {
-    const survives = (voters: readonly MemberKey[]): boolean =>
-      voters.length === 0 || this.#hasMajority(voters, lost);
-    return this.voterSets()?.every(survives) === true;
+    const remains = (key: MemberKey): boolean => key !== lost && this.isIntact(key);
+    return this.voterSets()?.every((voters) => hasMajority(voters, remains)) === true;
   }
 
   /** The voters of each configuration that counts. Undefined while the first may be on one disk only. */
@@ -74,11 +74,6 @@ export class QuorumGuard {
 
   /** Whether a majority of these voters have intact disks. */
   hasQuorum(voters: readonly MemberKey[]): boolean {
-    return this.#hasMajority(voters, undefined);
-  }
-
-  #hasMajority(voters: readonly MemberKey[], lost: MemberKey | undefined): boolean {
-    const intact = voters.filter((key) => key !== lost && this.isIntact(key));
-    return intact.length * 2 > voters.length;
+    return voters.length > 0 && hasMajority(voters, this.isIntact);
   }
 }

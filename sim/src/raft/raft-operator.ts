@@ -7,6 +7,7 @@ import type {
   MembershipChange,
 } from "@caucus/raft";
 import type { Dice } from "../kernel/dice.ts";
+import { latestLeader } from "./latest-leader.ts";
 import type { QuorumGuard } from "./quorum-guard.ts";
 import type { RaftCluster, RaftMachine } from "./raft-machine.ts";
 import type { RaftProcess } from "./raft-process.ts";
@@ -28,14 +29,8 @@ export class RaftOperator {
     this.#guard = guard;
   }
 
-  /** The process with the highest term among all that claim to lead. */
   leader(): RaftProcess | undefined {
-    let best: RaftProcess | undefined;
-    for (const { node } of this.#world.machines) {
-      if (node?.status.role !== "leader") continue;
-      if (best === undefined || node.status.term > best.status.term) best = node;
-    }
-    return best;
+    return latestLeader(this.#world);
   }
 
   changeMembership(): void {

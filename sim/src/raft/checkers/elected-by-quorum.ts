@@ -1,5 +1,6 @@
 import type { MemberKey, Term } from "@caucus/raft";
 import type { Report } from "../../kernel/violation.ts";
+import { hasMajority } from "../majority.ts";
 import type { ObservedNode, RaftChecker } from "./raft-checker.ts";
 
 /**
@@ -20,11 +21,10 @@ export function electedByQuorum(report: Report): RaftChecker {
     return votes;
   }
 
-  function hasMajority(node: ObservedNode, term: Term, voters: readonly MemberKey[]): boolean {
+  function isElected(node: ObservedNode, term: Term, voters: readonly MemberKey[]): boolean {
     const votes = votesOf(term, node.key);
     // A candidate votes for itself as it enters the term.
-    const count = voters.filter((key) => key === node.key || votes.has(key)).length;
-    return voters.length === 0 || count * 2 > voters.length;
+    return hasMajority(voters, (key) => key === node.key || votes.has(key));
   }
 
   return {
@@ -37,7 +37,7 @@ export function electedByQuorum(report: Report): RaftChecker {
       if (after.role !== "leader") return;
       if (before.role === "leader" && before.term === after.term) return;
       const { voters, outgoing } = before.configuration;
-      if (hasMajority(node, after.term, voters) && hasMajority(node, after.term, outgoing)) return;
+      if (isElected(node, after.term, voters) && isElected(node, after.term, outgoing)) return;
       report(
         `node ${node.label} leads term ${after.term} with the votes of ` +
           `[${[...votesOf(after.term, node.key)]}], voters are [${voters}] outgoing [${outgoing}]`,

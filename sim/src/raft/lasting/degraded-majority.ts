@@ -1,4 +1,5 @@
 /** The second phase of lasting faults: the majority of a serving leader stops storing entries. */
+import { latestLeader } from "../latest-leader.ts";
 import { chooseMinority, LastingFaults } from "./lasting-faults.ts";
 import {
   askAll,
@@ -6,7 +7,6 @@ import {
   type LastingMachine,
   type LastingNode,
   type LastingWorld,
-  latestLeader,
   type Phase,
 } from "./lasting-world.ts";
 import { StallException } from "./stall-exception.ts";

@@ -1,11 +1,7 @@
-import { chooseMinority, hasMajority, LastingFaults } from "./lasting-faults.ts";
-import {
-  askAll,
-  type LastingMachine,
-  type LastingWorld,
-  latestLeader,
-  type Phase,
-} from "./lasting-world.ts";
+import { latestLeader } from "../latest-leader.ts";
+import { hasMajority } from "../majority.ts";
+import { chooseMinority, LastingFaults } from "./lasting-faults.ts";
+import { askAll, type LastingMachine, type LastingWorld, type Phase } from "./lasting-world.ts";
 
 const PROPERTY = "R55: A Majority Serves";
 
@@ -44,6 +40,7 @@ function restartOne({ dice, machines }: LastingWorld, minority: readonly Lasting
 function* serveSteadily(world: LastingWorld, faults: LastingFaults): Phase {
   const { limitMs, machines, reads, scheduler, steadyMs, write } = world;
   const isFaulty = (key: string): boolean => faults.faultOf(key) !== undefined;
+  const isSound = (key: string): boolean => world.isIntact(key) && !isFaulty(key);
   const firstIndex = Math.max(...machines.map(({ node }) => node?.status.configurationIndex ?? 0));
   const deadlineMs = scheduler.nowMs + limitMs;
   let steadySinceMs = scheduler.nowMs;
@@ -51,11 +48,9 @@ function* serveSteadily(world: LastingWorld, faults: LastingFaults): Phase {
     const leader = latestLeader(world);
     const { configuration, term } = leader?.status ?? {};
     const voters = configuration?.voters ?? [];
-    if (!hasMajorityStill(world, firstIndex, isFaulty))
+    if (!hasMajorityStill(world, firstIndex, isSound))
       return world.counters.add("majority lost to a change of voters");
-    const majority = machines.filter(
-      ({ key }) => voters.includes(key) && world.isIntact(key) && !isFaulty(key),
-    );
+    const majority = machines.filter(({ key }) => voters.includes(key) && isSound(key));
     world.serveThrough?.(majority);
     const failure = yield* askAll(world, { ...reads, write }, majority);
     const next = latestLeader(world);
@@ -81,11 +76,11 @@ function* serveSteadily(world: LastingWorld, faults: LastingFaults): Phase {
 function hasMajorityStill(
   world: LastingWorld,
   firstIndex: number,
-  isFaulty: (key: string) => boolean,
+  isSound: (key: string) => boolean,
 ): boolean {
   return world.machines.every(({ node }) => {
     if (node === undefined || node.status.configurationIndex <= firstIndex) return true;
     const { outgoing, voters } = node.status.configuration;
-    return [voters, outgoing].every((keys) => hasMajority(world, keys, isFaulty));
+    return [voters, outgoing].every((keys) => hasMajority(keys, isSound));
   });
 }

@@ -1,6 +1,8 @@
 /** Faults that nobody repairs until their phase is over, and the choice of the machines that get them. */
 import type { MemberKey } from "@caucus/raft";
 import type { CutDirection } from "../../kernel/network.ts";
+import { latestLeader } from "../latest-leader.ts";
+import { hasMajority } from "../majority.ts";
 import {
   DEGRADATIONS,
   type Degradation,
@@ -8,7 +10,6 @@ import {
   type LastingFault,
   type LastingMachine,
   type LastingWorld,
-  latestLeader,
 } from "./lasting-world.ts";
 
 /** Far longer than any run. */
@@ -139,7 +140,7 @@ export function chooseMinority(
   if (sets === undefined) return undefined;
   const mayFail = (machines: readonly LastingMachine[]): boolean =>
     sets.every((voters) =>
-      hasMajority(world, voters, (key) => machines.some((m) => m.key === key)),
+      hasMajority(voters, (key) => world.isIntact(key) && machines.every((m) => m.key !== key)),
     );
   if (!mayFail([])) return undefined;
   const minority: LastingMachine[] = [];
@@ -149,15 +150,6 @@ export function chooseMinority(
   for (const machine of order)
     if (world.isIntact(machine.key) && mayFail([...minority, machine])) minority.push(machine);
   return minority;
-}
-
-export function hasMajority(
-  world: LastingWorld,
-  voters: readonly MemberKey[],
-  isFaulty: (key: MemberKey) => boolean,
-): boolean {
-  const sound = voters.filter((key) => world.isIntact(key) && !isFaulty(key));
-  return voters.length === 0 || 2 * sound.length > voters.length;
 }
 
 function kill(machine: LastingMachine): Repair {

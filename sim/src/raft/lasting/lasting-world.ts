@@ -4,6 +4,13 @@ import type { SimulatedDisk } from "../../kernel/disk.ts";
 import type { Network } from "../../kernel/network.ts";
 import type { World } from "../../kernel/world.ts";
 import type { ObservedNode, RaftChecker } from "../checkers/raft-checker.ts";
+import type { RaftSwarmOptions } from "../raft-options.ts";
+
+/**
+ * In election timeouts. A machine that flaps leaves and returns twice in that time, and the steady holder's lease is
+ * shorter.
+ */
+const STEADY_TIMEOUTS = 8;
 
 export interface LastingNode extends ObservedNode {
   readonly driver: RaftDriver;
@@ -73,12 +80,20 @@ export interface LastingWorld extends World {
 /** Each number is a virtual time in ms that the simulation runs for before the phase goes on. */
 export type Phase<Result = void> = Generator<number, Result, undefined>;
 
-/** The leader of the highest term. */
-export function latestLeader({
-  machines,
-}: Pick<LastingWorld, "machines">): LastingNode | undefined {
-  const leaders = machines.flatMap(({ node }) => (node?.status.role === "leader" ? [node] : []));
-  return leaders.sort((a, b) => b.status.term - a.status.term)[0];
+/** The times of the phases, for a run with these options. */
+export function lastingTimes({
+  disk,
+  network,
+  raft: { electionTimeoutMs },
+}: Pick<RaftSwarmOptions, "disk" | "network" | "raft">): Pick<
+  LastingWorld,
+  "electionTimeoutMs" | "answerMs" | "steadyMs"
+> {
+  return {
+    electionTimeoutMs,
+    answerMs: 3 * electionTimeoutMs + 4 * Math.ceil(disk.syncMsMax + network.delayMsMax),
+    steadyMs: STEADY_TIMEOUTS * electionTimeoutMs,
+  };
 }
 
 /** Makes each request through each machine at once. Describes one that has failed, if any has. */
