@@ -39,8 +39,8 @@ export class DeletionKeeper implements MemberJob {
 
   /** A slice that comes after the last one does nothing. */
   readonly #slice = async (): Promise<void> => {
-    const command = { kind: "continue-deletion", keysMax: THRESHOLDS.sliceKeys } as const;
     while (this.#isDue()) {
+      const command = { kind: "continue-deletion", keysMax: THRESHOLDS.sliceKeys } as const;
       const outcome = await submitAsMember(this.#parts, command);
       if (outcome.kind !== "applied") await this.#parts.sleep(LOOK_EVERY_MS);
     }
