@@ -1,5 +1,6 @@
 import type { Clock } from "@caucus/base";
 import { CaucusError } from "@caucus/base";
+import type { WriteOptions } from "../api/kv-service.ts";
 import type { RequestContext } from "../api/request-context.ts";
 import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
@@ -49,20 +50,21 @@ export function deadlineOf(
   return Math.min(ownMs, clock.monotonicMs() + leftMs - marginMs(timeoutMs));
 }
 
+/** The longest that a request of a server waits for the end of a deletion, in ms. */
+const RESULT_WAIT_MS_MAX = 600_000;
+
 /**
- * Until when a write waits for the end of a deletion that it has begun: for as long as its client does. Waiting can
- * do no harm then, so the default timeout does not count.
+ * Until when a write waits for the end of a deletion that it has begun. Waiting can do no harm then, so only a
+ * timeout that its client has named counts. The one in the options of a server is that server's own.
  */
 export function resultDeadlineOf(
   clock: Clock,
-  context: RequestContext,
+  { context, timeoutMs }: Pick<WriteOptions, "context" | "timeoutMs">,
   deadlineMs: number,
-  timeoutMs: number | undefined,
 ): number {
-  const leftMs = context.leftMs();
-  if (Number.isFinite(leftMs))
-    return Math.max(deadlineMs, clock.monotonicMs() + leftMs - ANSWER_MARGIN_MAX_MS);
-  return timeoutMs === undefined ? deadlineMs + TIMEOUT_MAX_MS - TIMEOUT_DEFAULT_MS : deadlineMs;
+  if (context === undefined && timeoutMs !== undefined) return deadlineMs;
+  const leftMs = (context?.leftMs() ?? Number.POSITIVE_INFINITY) - ANSWER_MARGIN_MAX_MS;
+  return Math.max(deadlineMs, clock.monotonicMs() + Math.min(leftMs, RESULT_WAIT_MS_MAX));
 }
 
 function marginMs(timeoutMs: number): number {

@@ -75,7 +75,7 @@ export function writerOf(parts: WriterParts, authorizer?: Authorizer): KeyValues
       context.logIndex = UNFINISHED;
       let outcome = await submit();
       if (outcome.kind === "failed" && outcome.deferred !== undefined) {
-        const resultDeadlineMs = resultDeadlineOf(clock, context, deadlineMs, timeoutMs);
+        const resultDeadlineMs = resultDeadlineOf(clock, options, deadlineMs);
         const bytes = data.length + resultBytes;
         const write = { bytes, context, deadlineMs, resultDeadlineMs, submit };
         outcome = await concludeDeferred(parts, write, outcome);
