@@ -5,6 +5,7 @@
 
 import { benchCounts } from "./counts/counts-bench.ts";
 import { benchCrowded } from "./crowds/crowded-bench.ts";
+import { benchBystander } from "./deletes/bystander-bench.ts";
 import { benchDeletes } from "./deletes/deletes-bench.ts";
 import { benchFailover, printFailovers } from "./failover/failover-bench.ts";
 import { benchLimping } from "./failover/limping-bench.ts";
@@ -33,6 +34,7 @@ import { benchRest } from "./small-cluster/rest-bench.ts";
 /** Benchmarks that take their own arguments. */
 const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unknown>>> = {
   beyond: benchBeyond,
+  bystander: benchBystander,
   churn: benchChurn,
   move: benchMove,
   compare: benchCommit,
