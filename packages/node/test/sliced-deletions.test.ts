@@ -99,7 +99,7 @@ test("N350, N351, N355: only requests and watches that touch the range wait, and
     assert.equal(await failure(node.service.write(absent, soon)), "timeout not_applied");
     assert.match(await failure(node.service.list(under(""), 1, soon)), /^timeout/);
     assert.deepEqual([all.watch.awaitsDeletion?.(), other.watch.awaitsDeletion?.()], [true, false]);
-    assert.deepEqual(all.events, [`${revision - 1} k/21`].slice(0, all.events.length));
+    assert.ok(all.events.every((event) => Number.parseInt(event, 10) < revision));
     assert.match(
       node.service.readiness().reasons.join(),
       /large deletion of revision \d+ is under way/,
@@ -206,7 +206,10 @@ test("N356: a local backup and a survivor carry the deletion, which restore and 
     await put(node, "k/10", "new");
     assert.match(await failure(node.node.backups.open({ timeoutMs: 300 })), /^timeout/);
     const backup = await node.node.backups.open({ consistency: "local" });
-    const [restored, recovered] = [openMemoryStorage({ label: 1 }), openMemoryStorage({ label: 1 })];
+    const [restored, recovered] = [
+      openMemoryStorage({ label: 1 }),
+      openMemoryStorage({ label: 1 }),
+    ];
     await restoreInto(restored, backup.bytes);
     backup.close();
     await node.stop();

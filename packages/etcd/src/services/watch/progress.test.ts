@@ -31,3 +31,27 @@ test("E4: a request for progress asks 1,000 watches at a time, and is answered a
   }
   assert.deepEqual([new Set(asked).size, answers], [2_500, [7]]);
 });
+
+test("N355: no events are held back for an answer while a watch of the stream waits for a deletion", async () => {
+  const heldBack = async (awaitsDeletion: boolean): Promise<boolean> => {
+    const [slow, quick] = [0n, 1n].map((id) => {
+      const watch = { mark() {}, awaitsDeletion: () => awaitsDeletion && id === 0n };
+      return { id, told: 0, stream: { watch } } as OpenWatch;
+    }) as [OpenWatch, OpenWatch];
+    let latest = 7;
+    const progress = new Progress({
+      watches: new Map([slow, quick].map((watch) => [watch.id, watch])),
+      writer: { defers: () => false } as unknown as WatchWriter,
+      latest: () => latest,
+      answer: () => assert.fail("one watch is ahead of the other"),
+    });
+    progress.ask();
+    latest = 9;
+    progress.told(quick, 9);
+    progress.marked(quick, 9);
+    progress.marked(slow, 7);
+    await Promise.resolve();
+    return progress.holdsBack(quick, 10, () => {});
+  };
+  assert.deepEqual([await heldBack(false), await heldBack(true)], [true, false]);
+});
