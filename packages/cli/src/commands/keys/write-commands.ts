@@ -190,7 +190,7 @@ export const DELETE: CliCommand = defineCommand({
       requires: ["prefix"],
       type: "flag",
       settableBy: "flag",
-      doc: "Lets other writes go on by deleting up to 1,000 keys per revision, or fewer if the disks lack space, and shows its progress. You need permission to read the keys, and those written meanwhile may stay.",
+      doc: "Deletes up to 1,000 keys per revision, or fewer if the disks lack space, and shows its progress. Requests in the range then need not wait for the end. You need permission to read the keys, and those written meanwhile may stay.",
     },
     ...WRITE_SCHEMA,
   },
