@@ -342,3 +342,24 @@ test("K62: from state level 14, a deletion is refused as soon as its previous va
   }) as [number, number];
   assert.ok(early < late, `${early} and ${late} bytes were read`);
 });
+
+test("K191: a user's proclamation waits for the deleted claim before it, and is judged afterwards", () => {
+  const sliced = fourKeys();
+  const [owner, other] = [sliced.token("owner", ["writer"]), sliced.token("other", ["writer"])];
+  const [lock, value] = [encodeUtf8("a"), ALL.from];
+  for (const lease of [1n, 0x70n]) {
+    sliced.apply(owner, { kind: "grant-lease", lease, ttlMs: 5_000 });
+    sliced.apply(owner, { kind: "acquire-lock", lock, lease, value, mayWait: true });
+  }
+  const proclaim = {
+    kind: "proclaim",
+    lock,
+    token: sliced.state.counters.revision,
+    value,
+  } as const;
+  const causes = () => [other, owner].map((user) => causeOf(sliced.apply(user, proclaim)));
+  sliced.send({ kind: "delete-range", from: encodeUtf8("a/"), to: encodeUtf8("a/5") });
+  assert.deepEqual(causes(), ["touches", "touches"]);
+  sliced.finish();
+  assert.deepEqual(causes(), ["permission-denied", "ok"]);
+});

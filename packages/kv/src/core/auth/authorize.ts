@@ -12,7 +12,7 @@ import type { PointReader } from "../../model/state-store.ts";
 import { type AclRights, aclAllows, describeAclDemand } from "../acl/acl-rights.ts";
 import { readConsulSession } from "../consul/session-records.ts";
 import { readLease } from "../leases/lease-records.ts";
-import { holdsLock, readQueue } from "../locks/lock-queue.ts";
+import { isFirstClaim, readQueue } from "../locks/lock-queue.ts";
 import { readRegistryNode, spelledNode } from "../registry/registry-records.ts";
 import { readSession } from "../sessions.ts";
 import { type AuthView, expiryOf, type Permissions, permissionsOf } from "./permissions.ts";
@@ -98,7 +98,8 @@ function meets(
       );
     case "holder": {
       const lease = readLease(state, readQueue(state, permission.lock).first);
-      return !holdsLock(state, permission) || owns(permissions, lease);
+      // K191: nothing can be deferred here. A claim behind a deleted one waits when it is executed.
+      return !isFirstClaim(state, permission) || owns(permissions, lease);
     }
     case "node": {
       const owners = [

@@ -137,7 +137,15 @@ export function readLock(reader: PointReader, lock: Uint8Array): LockReading {
   return { holder: record && { key, record }, waiters: length - 1, revision };
 }
 
-/** K72: whether exactly this claim holds this lock. Takes two point reads. */
+/** Whether this claim leads the queue, even if an open deletion has deleted it. Never throws for a deletion. */
+export function isFirstClaim(reader: PointReader, { lock, token }: FencingToken): boolean {
+  return readPlace(reader, lock, readQueue(reader, lock).first)?.token === token;
+}
+
+/**
+ * K72: whether exactly this claim holds this lock. Takes two point reads.
+ * @throws DeletionInTheWay
+ */
 export function holdsLock(reader: PointReader, { lock, token }: FencingToken): boolean {
   const { first } = readQueue(reader, lock);
   const isFirst = readPlace(reader, lock, first)?.token === token;
