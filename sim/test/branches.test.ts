@@ -35,7 +35,8 @@ const BRANCHES: Readonly<Record<string, readonly string[]>> = {
   ],
   "kv/core/keys/key-counts": [
     "count += segment.count",
-    "this.#list(range, revision)",
+    "revisions > 3 * count + this.#stepKeys",
+    "isWithinReach(deletion, range)",
     "2 * behind > this.#segments.counted",
     "values.length > 0",
     "bytesLeft <= 0",
@@ -60,6 +61,7 @@ const COUNTERS = [
   "large deletion copies",
   "large deletion compacts",
   "large deletion is refused",
+  "deletion sliced",
 ];
 
 const PROBES: ReadonlyMap<string, Patch> = new Map(

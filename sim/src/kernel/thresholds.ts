@@ -28,9 +28,11 @@ export function lowThresholds(seed: number): Thresholds {
   };
 }
 
-/** One seed in five has low thresholds from its start. */
+/** One seed in five has low thresholds from its start. All have tiny slices. */
 export function thresholdsOf(seed: number): Thresholds {
-  return seed % 5 === 0 ? lowThresholds(seed) : REAL_THRESHOLDS;
+  const low = lowThresholds(seed);
+  const { sliceKeys, unslicedKeysMax } = low;
+  return seed % 5 === 0 ? low : { ...REAL_THRESHOLDS, sliceKeys, unslicedKeysMax };
 }
 
 /** Sets the thresholds of this process. Returns the function that restores the former ones. */

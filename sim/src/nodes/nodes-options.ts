@@ -103,6 +103,8 @@ export interface NodesSwarmOptions {
   readonly isSecured: boolean;
   /** Whether the members measure their disks, which a lasting fault can then fill. */
   readonly hasDiskSpace?: boolean;
+  /** Whether further clients delete ranges in slices. Measured disks are then small. */
+  readonly deletesRanges?: boolean;
   readonly gossipIntervalMs: number;
   readonly network: NetworkOptions;
   readonly gossipNetwork: NetworkOptions;
@@ -135,6 +137,7 @@ export function drawNodesOptions(seed: number): NodesSwarmOptions {
   const isByList = plans.some(({ join }) => join.length > 0);
   const electionTimeoutMs = dice.pick([300, 500, 1000]);
   const compactionEntries = dice.pick([5, 20, 1000]);
+  const deletesRanges = new Dice(seed, "ranges").chance(0.5);
   return {
     seed,
     founding,
@@ -155,7 +158,8 @@ export function drawNodesOptions(seed: number): NodesSwarmOptions {
     deadVoterAfterMs: dice.pick([4_000, 10_000]),
     gossips: !isByList || dice.chance(0.7),
     isSecured: new Dice(seed, "seal").chance(0.25),
-    hasDiskSpace: new Dice(seed, "disk space").chance(0.25),
+    hasDiskSpace: new Dice(seed, "disk space").chance(deletesRanges ? 0.5 : 0.25),
+    deletesRanges,
     gossipIntervalMs: dice.pick([200, 500]),
     network: drawNetwork(dice, 0),
     gossipNetwork: drawNetwork(dice, dice.pick([0, 0.05])),

@@ -33,6 +33,7 @@ import { drawNodesOptions } from "./nodes-options.ts";
 import { unrest } from "./nodes-rest.ts";
 import { tryRpcOutage } from "./rpc-outage-trial.ts";
 import { SessionHolders } from "./session-holders.ts";
+import { RangeClients } from "./slices/range-clients.ts";
 import { TimeProbe } from "./time-probe.ts";
 import { TokenHolders } from "./token-holders.ts";
 import { WatchedClusters } from "./watched-clusters.ts";
@@ -65,6 +66,7 @@ class NodesSimulation {
   readonly #sessionHolders: SessionHolders;
   readonly #watchedClusters: WatchedClusters;
   readonly #tokenHolders: TokenHolders;
+  readonly #rangeClients: RangeClients;
   readonly #fork: Fork;
   readonly #lasting: LastingNodes;
 
@@ -94,6 +96,7 @@ class NodesSimulation {
     this.#sessionHolders = new SessionHolders(this.#world, new Dice(seed, "session holders"));
     this.#tokenHolders = new TokenHolders(this.#world, new Dice(seed, "token holders"));
     this.#watchedClusters = new WatchedClusters(this.#world);
+    this.#rangeClients = new RangeClients(this.#world);
   }
 
   async run(steps: number): Promise<SimulationResult> {
@@ -138,6 +141,7 @@ class NodesSimulation {
     this.#sessionHolders.run();
     this.#tokenHolders.run();
     this.#watchedClusters.run();
+    this.#rangeClients.run();
     if (this.#world.options.founding === "forked") this.#fork.run();
     const goesOn = (): boolean => this.#scheduler.steps < steps || this.#fork.isUnderWay;
     while (goesOn() && this.#suite.violation === undefined) await this.#step();
@@ -173,6 +177,7 @@ class NodesSimulation {
     this.#sessionHolders.end();
     this.#tokenHolders.end();
     this.#watchedClusters.end();
+    this.#rangeClients.end();
     await this.#runPhase(tryFailedMinority);
   }
 
@@ -206,11 +211,13 @@ class NodesSimulation {
         unrest(this.#world) ??
         this.#leaseHolders.left() ??
         this.#sessionHolders.left() ??
+        this.#rangeClients.left() ??
         this.#watchedClusters.left();
     }
     this.#judge();
     await this.#judgeTime();
     await this.#judgeLeases();
+    if (this.#world.options.deletesRanges) await this.#judgeDeletions();
     if (this.#suite.violation === undefined) await this.#runPhase(tryDegradedMajority);
   }
 
@@ -218,13 +225,22 @@ class NodesSimulation {
     const slow = [tryLease, tryTransfers, tryRestoring, trySuperseded, tryRpcOutage].filter(() =>
       this.#world.dice.chance(LEASE_TRIAL_RATE),
     );
-    for (const trial of [tryEarlyLease, ...slow, tryRewrites, tryForeignKey]) {
-      let isOver = false;
-      void trial(this.#world).then(() => {
-        isOver = true;
-      });
-      while (!isOver && this.#suite.violation === undefined) await this.#step();
-    }
+    for (const trial of [tryEarlyLease, ...slow, tryRewrites, tryForeignKey])
+      await this.#runTrial(trial(this.#world));
+  }
+
+  async #judgeDeletions(): Promise<void> {
+    this.#nemesis.isTransferring = false;
+    await this.#runTrial(this.#rangeClients.tryHeldDeletions());
+    this.#nemesis.isTransferring = true;
+  }
+
+  async #runTrial(trial: Promise<void>): Promise<void> {
+    let isOver = false;
+    void trial.then(() => {
+      isOver = true;
+    });
+    while (!isOver && this.#suite.violation === undefined) await this.#step();
   }
 
   async #judgeTime(): Promise<void> {

@@ -22,6 +22,8 @@ const ROOMY: DiskReading = {
   reserveBytes: GIB / 4,
   reserveTargetBytes: GIB / 4,
 };
+/** With so little free space, the leader stamps its entries with a limit (K150). */
+const SMALL: DiskReading = { ...ROOMY, sizeBytes: 10 * GIB, free: { bytes: 9 * GIB, inodes: 1e6 } };
 const EXHAUSTED: DiskReading = {
   ...ROOMY,
   state: "exhausted",
@@ -52,6 +54,7 @@ export class SimulatedDirectory {
   readonly #dice: Dice;
   /** Files meant for people, by name. They are kept when the data is removed. */
   readonly #files: Map<string, string>;
+  #notFull: DiskReading = ROOMY;
   readonly #space = { reading: ROOMY, look: async (): Promise<void> => {}, reclaim(): void {} };
   #identity: StoredIdentity;
   /** The identity that is currently being written. */
@@ -106,7 +109,12 @@ export class SimulatedDirectory {
 
   /** Only the reading of the disk changes. No write fails. */
   setFull(isFull: boolean): void {
-    this.#space.reading = isFull ? EXHAUSTED : ROOMY;
+    this.#space.reading = isFull ? EXHAUSTED : this.#notFull;
+  }
+
+  shrink(): void {
+    this.#notFull = SMALL;
+    this.setFull(this.#space.reading === EXHAUSTED);
   }
 
   open(owner: DirectoryOwner, hasSpace: boolean): OpenedDirectory {

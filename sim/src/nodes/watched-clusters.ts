@@ -8,7 +8,7 @@ import type { KeyWatch, WatchMessage, WatchRequest, WatchSink } from "@caucus/no
 import type { ClusterId } from "@caucus/raft";
 import { Dice } from "../kernel/dice.ts";
 import { watchedEvents } from "../raft/checkers/watched-events.ts";
-import { ReferenceState } from "../raft/reference-state.ts";
+import { SLICED_RANGES } from "../raft/slices/sliced-ranges.ts";
 import { type WatchableNode, Watcher } from "../raft/watcher.ts";
 import type { NodesCluster } from "./node-machine.ts";
 import type { NodeProcess } from "./node-process.ts";
@@ -102,24 +102,29 @@ export class WatchedClusters {
 
   #begin(cluster: ClusterId): void {
     const { options, suite } = this.#world;
-    const reference = new ReferenceState();
-    suite.raft(cluster)?.observe({
+    const raft = suite.raft(cluster);
+    if (raft === undefined) return;
+    const { reference } = raft;
+    raft.observe({
       committed: (_node, { entry, first }) => {
         if (first) reference.apply(entry);
       },
     });
     const report = (message: string): void => suite.report("Watched Events", message);
     const checkers = watchedEvents(report, reference);
-    const watchers = Array.from({ length: WATCHERS }, (_, place) => {
-      const name = `watcher ${place + 1} of ${cluster.slice(0, 8)}`;
-      const dice = new Dice(options.seed, name);
-      return new Watcher({
-        ...{ name, dice, checkers, range: RANGE },
-        world: this.#world,
-        ...{ connectionMs: dice.pick(CONNECTIONS_MS), markMs: MARK_MS, pauseMs: PAUSE_MS },
-        anyNode: () => this.#anyNode(cluster, dice),
-      });
-    });
+    const watchers = Array.from(
+      { length: WATCHERS + Number(options.deletesRanges === true) },
+      (_, place) => {
+        const name = `watcher ${place + 1} of ${cluster.slice(0, 8)}`;
+        const dice = new Dice(options.seed, name);
+        return new Watcher({
+          ...{ name, dice, checkers, range: place < WATCHERS ? RANGE : dice.pick(SLICED_RANGES) },
+          world: this.#world,
+          ...{ connectionMs: dice.pick(CONNECTIONS_MS), markMs: MARK_MS, pauseMs: PAUSE_MS },
+          anyNode: () => this.#anyNode(cluster, dice),
+        });
+      },
+    );
     this.#watchers.set(cluster, watchers);
     for (const watcher of watchers) watcher.run();
   }
@@ -161,6 +166,7 @@ export class WatchedClusters {
         position: watch.position,
         resume: () => watch.resume(),
         mark: () => watch.mark(),
+        awaitsDeletion: () => watch.awaitsDeletion?.() === true,
         close() {
           connection.isOpen = false;
           watch.close();

@@ -3,7 +3,7 @@ import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
 
 const kv = patchesOf("kv");
 
-const HOLDS = "return readPlace(reader, lock, readQueue(reader, lock).first)?.token === token;";
+const HOLDS = "const isFirst = readPlace(reader, lock, first)?.token === token;";
 
 export const LOCK_MUTANTS: readonly Mutant[] = [
   mutant(
@@ -22,7 +22,7 @@ export const LOCK_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "lock: token of a waiter accepted",
-    kv("core/locks/lock-queue", "?.token === token", "?.token <= token"),
+    kv("core/locks/lock-queue", "lock, first)?.token === token", "lock, first)?.token <= token"),
   ),
   mutant("lock: holder withdrawn", kv("core/locks/lock-commands", " && !place.isConfirmed", "")),
   mutant(

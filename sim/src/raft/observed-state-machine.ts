@@ -85,7 +85,9 @@ function resultText(result: CommandResult | undefined): string {
     case "consul-txn":
       return `consul ${result.revision} ${result.outcomes.map(({ failure }) => failure)}`;
     case "refused":
-      return `refused ${result.reason}`;
+      return result.deferral
+        ? `refused ${result.reason} ${result.deferral.cause} ${result.deferral.revision}`
+        : `refused ${result.reason}`;
     case "transaction":
     case "transact":
       return `${result.kind} ${result.revision} ${result.succeeded}`;

@@ -5,6 +5,7 @@ import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
 import { EARLY_COMMIT_MUTANTS } from "./early-commit-mutants.ts";
 import { HISTORY_MUTANTS } from "./history-mutants.ts";
 import { LOCK_MUTANTS } from "./lock-mutants.ts";
+import { SLICE_MUTANTS } from "./slices/slice-mutants.ts";
 import { THRESHOLD_MUTANTS } from "./threshold-mutants.ts";
 
 const kv = patchesOf("kv");
@@ -363,4 +364,5 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   ...HISTORY_MUTANTS,
   ...THRESHOLD_MUTANTS,
   ...LOCK_MUTANTS,
+  ...SLICE_MUTANTS,
 ];

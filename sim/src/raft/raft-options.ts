@@ -98,6 +98,8 @@ export interface RaftSwarmOptions {
   readonly history: HistoryOptions;
   /** Number of clients that contend for a lock. */
   readonly lockClients: number;
+  /** Whether further clients delete ranges in slices. */
+  readonly deletesRanges: boolean;
   /** Chances per chunk that a snapshot stream breaks, and that the chunk is damaged. */
   readonly snapshotBreakRate: number;
   readonly chunkCorruptionRate: number;
@@ -130,6 +132,7 @@ export function drawRaftOptions(seed: number): RaftSwarmOptions {
     workload: drawWorkload(dice, electionTimeoutMs),
     history: drawHistory(new Dice(seed, "history"), electionTimeoutMs),
     lockClients: new Dice(seed, "locks").pick([0, 0, 2, 3]),
+    deletesRanges: new Dice(seed, "ranges").chance(0.5),
     snapshotBreakRate: dice.chance(0.5) ? dice.uniform(0, 0.1) : 0,
     chunkCorruptionRate: dice.chance(0.5) ? dice.uniform(0, 0.2) : 0,
   };

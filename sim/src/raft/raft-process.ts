@@ -7,7 +7,7 @@
 import {
   type Command,
   currentRevision,
-  encodeEnvelope,
+  encodePrincipal,
   getRecord,
   type KeyRecord,
   type LeaderStamps,
@@ -17,7 +17,9 @@ import {
   type SessionTag,
   STATE_LEVEL,
   type StateStore,
+  wrapCommand,
 } from "@caucus/kv";
+import { encodeSliced, type Slicing } from "@caucus/kv/internal";
 import type { KeyWatch, WatchRequest, WatchSink } from "@caucus/node";
 import { KvStateMachine } from "@caucus/node/state-machine";
 import { WatchHub } from "@caucus/node/watch-hub";
@@ -49,8 +51,11 @@ import type { WatchableNode } from "./watcher.ts";
 /** More than there are watchers. */
 const WATCHES_MAX = 100;
 
-/** What a leader adds to a command. */
-export type Stamps = Partial<LeaderStamps> & { readonly principal?: Principal };
+/** What the receiving node and the leader add to a command. */
+export type Stamps = Partial<LeaderStamps> & {
+  readonly principal?: Principal;
+  readonly slicing?: Slicing;
+};
 
 /** What a read saw. */
 export interface ReadReply {
@@ -163,12 +168,17 @@ export class RaftProcess implements ObservedNode, WatchableNode {
     session: SessionTag | undefined,
     timeoutMs: number,
     done: (outcome: ProposalOutcome) => void,
-    limits?: Stamps,
+    { principal, slicing, ...limits }: Stamps = {},
   ): void {
     const nowMs = this.replicatedMs();
-    const envelope = { session, leaderTimeMs: nowMs, elapsedMs: nowMs, command, ...limits };
+    const stamps = { leaderTimeMs: nowMs, elapsedMs: nowMs, ...limits };
+    const bytes = encodeSliced(command, session, slicing);
     const deadlineMs = this.machine.clock.monotonicMs() + timeoutMs;
-    this.driver.propose(encodeEnvelope(envelope), deadlineMs, done);
+    this.driver.propose(
+      wrapCommand(bytes, stamps, principal && encodePrincipal(principal)),
+      deadlineMs,
+      done,
+    );
   }
 
   /**

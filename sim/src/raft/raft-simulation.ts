@@ -4,7 +4,7 @@
  * within {@link LIVENESS_MS_MAX}. Next, all processes stand still for a while, after which the same node must
  * still lead. Then the followers store nothing, and reads must go on. Then the leader's disk hangs, and other
  * nodes must take over and accept writes.
- * Then the whole history is checked. Finally, large deletions meet crashes and snapshots.
+ * Then the whole history is checked. Finally, large deletions meet crashes and snapshots, at once and in slices.
  */
 
 import { currentRevision, getRecord } from "@caucus/kv";
@@ -48,6 +48,7 @@ import { RaftOperator } from "./raft-operator.ts";
 import { drawRaftOptions } from "./raft-options.ts";
 import type { RaftProcess } from "./raft-process.ts";
 import { ReadProbe } from "./read-probe.ts";
+import { SLICED_RANGES, SlicedRanges } from "./slices/sliced-ranges.ts";
 import { StateInspector } from "./state-inspector.ts";
 import { TargetedFaults } from "./targeted-faults.ts";
 import { Watcher } from "./watcher.ts";
@@ -99,6 +100,7 @@ class RaftSimulation {
   readonly #clients: RaftClient[] = [];
   readonly #otherClients: (HistoryClient | LockClient)[] = [];
   readonly #watchers: Watcher[] = [];
+  #ranges: SlicedRanges | undefined;
 
   constructor(request: SimulationRequest) {
     const { seed } = request;
@@ -174,6 +176,7 @@ class RaftSimulation {
     if (this.#suite.violation === undefined) tryFullDisks(this.#trial());
     if (this.#suite.violation === undefined) this.#judge();
     if (this.#suite.violation === undefined) this.#deleteMany();
+    if (this.#suite.violation === undefined) this.#deleteInSlices();
     return {
       seed: this.#world.options.seed,
       violation: this.#suite.violation,
@@ -254,12 +257,17 @@ class RaftSimulation {
       this.#otherClients.push(client);
       client.run();
     }
-    for (let id = 1; id <= history.watchers; id++) this.#watch(`watcher ${id}`);
+    for (let id = 1; id <= history.watchers; id++) this.#watch(`watcher ${id}`, WATCHED_RANGES);
+    if (this.#world.options.deletesRanges) {
+      this.#ranges = new SlicedRanges(this.#trial(), (key) => this.#guard.mayLose(key));
+      this.#ranges.run();
+      for (const id of [1, 2]) this.#watch(`range watcher ${id}`, SLICED_RANGES);
+    }
     const dice = new Dice(seed, "history keeper");
     new HistoryKeeper(this.#world, dice, () => this.#operator.leader()).run();
   }
 
-  #watch(name: string): void {
+  #watch(name: string, ranges: readonly WatchedRange[]): void {
     const { machines, network, options } = this.#world;
     const { electionTimeoutMs } = options.raft;
     const dice = new Dice(options.seed, name);
@@ -267,7 +275,7 @@ class RaftSimulation {
       ...{ name, dice },
       world: this.#world,
       checkers: this.#clientSuite,
-      range: dice.pick(WATCHED_RANGES),
+      range: dice.pick(ranges),
       connectionMs: electionTimeoutMs * dice.pick(CONNECTION_TIMEOUTS),
       markMs: electionTimeoutMs,
       pauseMs: options.workload.pauseMs,
@@ -281,6 +289,7 @@ class RaftSimulation {
   #healMajority(): void {
     this.#nemesis.end();
     for (const client of this.#otherClients) client.stop();
+    this.#ranges?.stop();
     for (const client of this.#clients) client.finish();
     this.#runPhase(tryFailedMinority(this.#lasting));
   }
@@ -372,6 +381,15 @@ class RaftSimulation {
     });
   }
 
+  #deleteInSlices(): void {
+    if (this.#ranges === undefined) return;
+    this.#ranges.tryFaults();
+    if (this.#suite.violation !== undefined) return;
+    const leader = this.#operator.leader() as RaftProcess;
+    this.#compareWith(leader);
+    this.#world.inspector.lookThrough(leader, leader.state);
+  }
+
   #trial(): FullDiskTrial {
     return {
       world: this.#world,
@@ -413,6 +431,7 @@ class RaftSimulation {
     if (leader.driver.view().transferTarget !== undefined) return "the leader is handing over";
     if (configuration.outgoing.length > 0) return "the configuration is joint";
     if (commitIndex < lastIndex) return `committed is ${commitIndex} of ${lastIndex}`;
+    if (this.#suite.reference.deletionAt(commitIndex) !== undefined) return "a deletion is open";
     for (const { key, label } of configuration.members) {
       if (!this.#isIntact(key)) continue;
       const status = this.#machineOf(key)?.node?.driver.status();

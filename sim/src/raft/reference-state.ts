@@ -1,26 +1,30 @@
 /**
  * The state as it must be after each committed entry. It applies every entry once and alone, when
  * the first node has applied it, and remembers the keys of every revision. So it knows what every
- * node must answer about the past, without using what the nodes store of the past.
+ * node must answer about the past, without using what the nodes store of the past. It deletes every
+ * range at once, also one that the nodes delete in slices.
  */
 import {
-  applyEnvelope,
   type Command,
   decodeCommand,
   type KeyRecord,
   listLeaseKeys,
   listRecords,
   openEnvelope,
-  PendingState,
   readCounters,
   readLease,
   STATE_LEVEL,
   type StateCounters,
 } from "@caucus/kv";
-import { type ConsulSession, leaseOfSession, readConsulSession } from "@caucus/kv/internal";
+import {
+  type ConsulSession,
+  leaseOfSession,
+  type OpenDeletion,
+  readConsulSession,
+} from "@caucus/kv/internal";
 import type { Entry, LogIndex } from "@caucus/raft";
 import { keyText, StateImage } from "../kernel/state-image.ts";
-import { REAL_THRESHOLDS, withThresholds } from "../kernel/thresholds.ts";
+import { SlicedState, type SlicedStep } from "./slices/sliced-state.ts";
 
 /** The records of all keys at one revision. Keys are text that sorts like their bytes. */
 export type KeyRecords = ReadonlyMap<string, KeyRecord>;
@@ -39,23 +43,34 @@ export class ReferenceState {
   readonly #records = new Map<number, KeyRecords>([[0, new Map()]]);
   readonly #madeAtMs = new Map<number, number>();
   readonly #commands = new Map<number, Command["kind"]>();
+  readonly #sliced = new SlicedState(this.#image);
+  /** By index. */
+  readonly #deletions: (OpenDeletion | undefined)[] = [undefined];
+  readonly #slicedRevisions = new Set<number>();
+  readonly #observers: ((step: SlicedStep) => void)[] = [];
 
   /** Index of the last entry that was applied. */
   get index(): LogIndex {
     return this.#counters.length - 1;
   }
 
+  /** `observer` sees each command from the first one on that allows slices. */
+  observe(observer: (step: SlicedStep) => void): void {
+    this.#observers.push(observer);
+  }
+
   apply(entry: Entry): void {
     const before = this.countersAt(this.index);
     if (entry.kind !== "command") {
       this.#counters.push(before);
+      this.#deletions.push(this.#deletions.at(-1));
       return;
     }
     const holders = holdersOf(this.#image, this.#current);
-    const pending = new PendingState(this.#image);
-    // Under low thresholds, the reference would share the bugs of the algorithms that it judges.
-    withThresholds(REAL_THRESHOLDS, () => applyEnvelope(pending, entry.data));
-    this.#image.write(pending.changes());
+    const step = this.#sliced.apply(entry);
+    this.#deletions.push(step?.after);
+    if (step?.after !== undefined) this.#slicedRevisions.add(step.after.revision);
+    if (step !== undefined) for (const observer of this.#observers) observer(step);
     const previous = this.#current;
     this.#current = this.#readRecords();
     const after = readCounters(this.#image);
@@ -81,6 +96,16 @@ export class ReferenceState {
   /** The counters of the state after the entry at `index`. */
   countersAt(index: LogIndex): StateCounters {
     return this.#counters[index] as StateCounters;
+  }
+
+  /** The deletion that is open on a node after the entry at `index`. */
+  deletionAt(index: LogIndex): OpenDeletion | undefined {
+    return this.#deletions[index];
+  }
+
+  /** Whether the nodes delete the keys of this revision in slices. */
+  isSliced(revision: number): boolean {
+    return this.#slicedRevisions.has(revision);
   }
 
   /** The records at a revision; undefined if no entry has made it. */

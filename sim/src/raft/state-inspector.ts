@@ -6,6 +6,8 @@ import { oldestRevision } from "./reference-state.ts";
 
 /** Chance that a node's state is looked at after it has applied something. */
 const GLANCE_RATE = 0.05;
+/** The same for the revisions around a deletion that is open, or has just ended. */
+const SLICE_GLANCE_RATE = 0.2;
 /** Maximum number of revisions that such a look includes. */
 const GLANCE_REVISIONS = 3;
 /** The same for a look at a state that was just opened or installed. */
@@ -24,6 +26,15 @@ export class StateInspector {
   /** The node has applied something. Now and then, shows a few revisions. */
   applied(node: ObservedNode, state: StateReader): void {
     if (this.#dice.chance(GLANCE_RATE)) this.#show(node, state, GLANCE_REVISIONS);
+    const { index } = readAppliedPosition(state);
+    const { reference } = this.#suite;
+    const open = reference.deletionAt(index) ?? reference.deletionAt(index - 1);
+    if (open === undefined || !this.#dice.chance(SLICE_GLANCE_RATE)) return;
+    const counters = reference.countersAt(index);
+    const around = open.revision + this.#dice.between(-1, 1);
+    const oldest = Math.min(counters.revision, Math.max(oldestRevision(counters), around));
+    const span = { oldest, latest: Math.min(counters.revision, oldest + 1) };
+    this.#suite.inspected(node, { state, index, span });
   }
 
   /** N160: the node has done a part of an entry. Its state must still be the one before it. */

@@ -32,7 +32,10 @@ export interface WatcherParts {
   readonly world: {
     readonly scheduler: Scheduler;
     readonly network: Pick<Network, "delayMs">;
-    readonly counters: Pick<Counters<"watch told" | "watch resumed" | "watch compacted">, "add">;
+    readonly counters: Pick<
+      Counters<"watch told" | "watch resumed" | "watch compacted" | "open deletion meets a watch">,
+      "add"
+    >;
   };
   readonly dice: Dice;
   readonly checkers: WatchChecker;
@@ -116,7 +119,10 @@ export class Watcher {
   #askForMarks(connection: Connection): void {
     if (this.#connection !== connection) return;
     const { dice, markMs, world } = this.#parts;
-    connection.node.enter(() => connection.watch?.mark());
+    connection.node.enter(() => {
+      if (connection.watch?.awaitsDeletion?.()) world.counters.add("open deletion meets a watch");
+      connection.watch?.mark();
+    });
     world.scheduler.after(dice.exponential(markMs), () => this.#askForMarks(connection));
   }
 

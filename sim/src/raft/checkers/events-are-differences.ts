@@ -9,6 +9,7 @@ import {
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import { type ReferenceState, recordText } from "../reference-state.ts";
+import { isAhead } from "../slices/sliced-state.ts";
 import type { RaftChecker } from "./raft-checker.ts";
 
 /** More parts of events than any simulation has. */
@@ -17,17 +18,19 @@ const PARTS_MAX = 10_000;
 /**
  * K37, K38, K40: on every node, the events of a revision are exactly what distinguishes it from the
  * one before. Those of the oldest readable revision are there too. There are none below state level 3.
+ * An open deletion has the events of the keys that it has passed.
  */
 export function eventsAreDifferences(report: Report, reference: ReferenceState): RaftChecker {
   /** The differences between a revision and the one before, as text. */
-  function differences(revision: number, isOldest: boolean): string {
+  function differences(revision: number, isOldest: boolean, index: number): string {
+    const open = reference.deletionAt(index);
     const before = reference.recordsAt(revision - 1) ?? new Map();
     const after = reference.recordsAt(revision) ?? new Map();
     const deletion = reference.commandAt(revision) === "end-lease" ? "revoked" : "delete";
     const texts: string[] = [];
     for (const key of new Set([...before.keys(), ...after.keys()])) {
       const [old, now] = [before.get(key), after.get(key)].map(recordText);
-      if (old === now) continue;
+      if (old === now || (revision === open?.revision && isAhead(open, key))) continue;
       // What the oldest revision replaced can't be read any more.
       const shown = isOldest ? "nothing" : old;
       const kind = after.has(key) ? "put" : deletion;
@@ -61,7 +64,7 @@ export function eventsAreDifferences(report: Report, reference: ReferenceState):
       }
       for (let revision = span.oldest; revision <= span.latest; revision++) {
         const isOldest = revision <= history.compactedRevision;
-        const wanted = differences(revision, isOldest);
+        const wanted = differences(revision, isOldest, index);
         const own = found(state, events.get(revision) ?? [], revision);
         if (own === wanted) continue;
         report(

@@ -162,8 +162,9 @@ test("K139 History Ahead Hidden: a store whose scans go beyond their end", () =>
 
 test("K70 Same Hash: two states that differ", () => {
   const { reference, state } = afterCommands([...TO_LEVEL_3, ...HISTORY]);
-  assert.equal(inspect(sameHash, reference, [state, state.clone()]), 0);
-  assert.equal(inspect(sameHash, reference, [state, without(state, "e")]), 1);
+  const make = (report: Report): RaftChecker => sameHash(report, reference);
+  assert.equal(inspect(make, reference, [state, state.clone()]), 0);
+  assert.equal(inspect(make, reference, [state, without(state, "e")]), 1);
 });
 
 test("K41 Recent Revisions Stay: what was the latest revision four minutes ago", () => {

@@ -10,7 +10,8 @@ import { EventIndex, isInside, KeyCounts } from "@caucus/kv/internal";
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import type { ReferenceState } from "../reference-state.ts";
-import type { RaftChecker } from "./raft-checker.ts";
+import { isAhead } from "../slices/sliced-state.ts";
+import type { Inspection, ObservedNode, RaftChecker } from "./raft-checker.ts";
 
 /** Inspections take these ranges in turn. */
 const RANGES = [
@@ -19,6 +20,14 @@ const RANGES = [
   ["h2", "k2"],
   ["k0", "k1"],
   ["m1", "m2"],
+] as const;
+/** Once a range has been deleted in slices, each inspection takes one of these too. */
+const SLICED_RANGES = [
+  ["r/a", "r/b"],
+  ["q", "s"],
+  ["r/b", "r/l"],
+  ["r/m2", "r/m3"],
+  ["r/m", "r/n"],
 ] as const;
 /** So small that a few keys fill several segments, and a few events several answers. */
 const SEGMENT_KEYS = 2;
@@ -31,37 +40,55 @@ const FOUND_PARTS_MAX = 2;
 export function indexesAgree(report: Report, reference: ReferenceState): RaftChecker {
   const kept = new WeakMap<StateReader, readonly [KeyCounts, EventIndex]>();
   let inspections = 0;
+  let hasSlices = false;
+
+  function check(
+    node: ObservedNode,
+    { index, span, state }: Inspection,
+    [from, to]: readonly [string, string],
+  ): void {
+    const open = reference.deletionAt(index);
+    // Reads and watches of such a range stop before the open deletion.
+    const latest =
+      open && isAhead(open, from, to) ? open.revision - 1 : reference.countersAt(index).revision;
+    if (span.oldest > latest) return;
+    const [counts, events] = kept.get(state) ?? [
+      new KeyCounts(state, SEGMENT_KEYS),
+      new EventIndex(state),
+    ];
+    kept.set(state, [counts, events]);
+    const range = { from: encodeUtf8(from), to: encodeUtf8(to) };
+    const where = `on node ${node.label} at entry ${index}, the range from ${from} to ${to}`;
+
+    const keys = [...(reference.recordsAt(span.oldest)?.keys() ?? [])];
+    const { length } = keys.filter((key) => key >= from && key < to);
+    const count = finishSteps(counts.count(range, span.oldest));
+    if (count !== length)
+      report(`${where} counts ${count} keys at revision ${span.oldest}, not ${length}`);
+
+    const start = { revision: span.oldest, part: 0 };
+    const parts: RevisionEvents[] = [];
+    for (let next = start; next.revision <= latest; ) {
+      const step = events.find(range, next, latest, FOUND_PARTS_MAX);
+      parts.push(...step.parts);
+      if (step.next.revision === next.revision && step.next.part === next.part) break;
+      next = step.next;
+    }
+    const found = eventsText(parts, range);
+    const wanted = eventsText(
+      readEvents(state, start, Infinity).filter(({ revision }) => revision <= latest),
+      range,
+    );
+    if (found !== wanted) report(`${where} has the events [${wanted}], the index finds [${found}]`);
+  }
+
   return {
-    inspected(node, { index, span, state }) {
-      const { level, revision: latest } = reference.countersAt(index);
-      if (level < STATE_LEVEL.history) return;
-      const [counts, events] = kept.get(state) ?? [
-        new KeyCounts(state, SEGMENT_KEYS),
-        new EventIndex(state),
-      ];
-      kept.set(state, [counts, events]);
-      const [from, to] = RANGES[inspections++ % RANGES.length] ?? RANGES[0];
-      const range = { from: encodeUtf8(from), to: encodeUtf8(to) };
-      const where = `on node ${node.label} at entry ${index}, the range from ${from} to ${to}`;
-
-      const keys = [...(reference.recordsAt(span.oldest)?.keys() ?? [])];
-      const { length } = keys.filter((key) => key >= from && key < to);
-      const count = finishSteps(counts.count(range, span.oldest));
-      if (count !== length)
-        report(`${where} counts ${count} keys at revision ${span.oldest}, not ${length}`);
-
-      const start = { revision: span.oldest, part: 0 };
-      const parts: RevisionEvents[] = [];
-      for (let next = start; next.revision <= latest; ) {
-        const step = events.find(range, next, latest, FOUND_PARTS_MAX);
-        parts.push(...step.parts);
-        if (step.next.revision === next.revision && step.next.part === next.part) break;
-        next = step.next;
-      }
-      const found = eventsText(parts, range);
-      const wanted = eventsText(readEvents(state, start, Infinity), range);
-      if (found !== wanted)
-        report(`${where} has the events [${wanted}], the index finds [${found}]`);
+    inspected(node, inspection) {
+      if (reference.countersAt(inspection.index).level < STATE_LEVEL.history) return;
+      const turn = inspections++ % RANGES.length;
+      hasSlices ||= reference.deletionAt(inspection.index) !== undefined;
+      check(node, inspection, RANGES[turn] ?? RANGES[0]);
+      if (hasSlices) check(node, inspection, SLICED_RANGES[turn] ?? SLICED_RANGES[0]);
     },
   };
 }

@@ -2,6 +2,7 @@ import { getRecordAt, listRecords, revisionProblem, type StateReader } from "@ca
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import { oldestRevision, type ReferenceState, recordText } from "../reference-state.ts";
+import { isAhead } from "../slices/sliced-state.ts";
 import type { RaftChecker } from "./raft-checker.ts";
 
 const NO_KEY = new Uint8Array(0);
@@ -10,10 +11,16 @@ const PAGE = 4;
 
 /**
  * K38: every node answers what the keys were at any revision from the oldest readable one on. For
- * older and for future ones, it says that they can't be read.
+ * older and for future ones, it says that they can't be read. From the revision of an open deletion
+ * on, nobody may ask for the keys that it has yet to pass.
  */
 export function pastReadable(report: Report, reference: ReferenceState): RaftChecker {
-  function checkRevision(where: string, state: StateReader, revision: number): void {
+  function mustWait(key: string, revision: number, index: number): boolean {
+    const deletion = reference.deletionAt(index);
+    return revision >= (deletion?.revision ?? Infinity) && isAhead(deletion, key);
+  }
+
+  function checkRevision(where: string, state: StateReader, revision: number, index: number): void {
     const expected = reference.recordsAt(revision) ?? new Map();
     const problem = revisionProblem(state, revision);
     if (problem !== undefined) {
@@ -24,7 +31,8 @@ export function pastReadable(report: Report, reference: ReferenceState): RaftChe
     for (let from: Uint8Array | undefined = NO_KEY; from !== undefined; ) {
       const page = listRecords(state, { from, to: undefined, limit: PAGE, revision });
       for (const { key, record } of page.entries)
-        found.push(`${keyText(key)}: ${recordText(record)}`);
+        if (!mustWait(keyText(key), revision, index))
+          found.push(`${keyText(key)}: ${recordText(record)}`);
       from = page.next;
     }
     const wanted = [...expected].map(([key, record]) => `${key}: ${recordText(record)}`);
@@ -47,7 +55,7 @@ export function pastReadable(report: Report, reference: ReferenceState): RaftChe
         report(`${where}, the latest revision is ${counters.revision}, found is ${future}`);
       }
       for (let revision = span.oldest; revision <= span.latest; revision++) {
-        checkRevision(where, state, revision);
+        checkRevision(where, state, revision, index);
       }
       for (const key of reference.recordsAt(span.latest)?.keys() ?? []) {
         const record = getRecordAt(state, Buffer.from(key, "latin1"), span.oldest);

@@ -11,6 +11,7 @@ import { committedImmutable } from "./committed-immutable.ts";
 import { CommittedLog } from "./committed-log.ts";
 import { committedOnQuorum } from "./committed-on-quorum.ts";
 import { committedReadIndexes } from "./committed-read-indexes.ts";
+import { deferralsJustified } from "./deferrals-justified.ts";
 import { durablePromises } from "./durable-promises.ts";
 import { electedByQuorum } from "./elected-by-quorum.ts";
 import { electionSafety } from "./election-safety.ts";
@@ -26,6 +27,7 @@ import { type InflightLimits, inflightLimit } from "./inflight-limit.ts";
 import { keysDieWithLeases } from "./keys-die-with-leases.ts";
 import { leaderAppendOnly } from "./leader-append-only.ts";
 import { leaderCompleteness } from "./leader-completeness.ts";
+import { likeAtOnce } from "./like-at-once.ts";
 import { logMatching } from "./log-matching.ts";
 import { monotonicApplied } from "./monotonic-applied.ts";
 import { monotonicCommit } from "./monotonic-commit.ts";
@@ -88,13 +90,15 @@ export class RaftSuite {
       executedOnce(as("Executed Once"), reference),
       pastReadable(as("Past Readable"), reference),
       eventsAreDifferences(as("Events Are Differences"), reference),
-      sameHash(as("Same Hash")),
+      sameHash(as("Same Hash"), reference),
       indexesAgree(as("Indexes Agree"), reference),
       historyAheadHidden(as("History Ahead Hidden")),
       fencing(as("Fencing"), reference),
       keysDieWithLeases(as("Keys Die With Leases"), reference),
       recentRevisionsStay(as("Recent Revisions Stay"), reference),
     ];
+    reference.observe(likeAtOnce(as("Like At Once")));
+    reference.observe(deferralsJustified(as("Deferrals Justified")));
   }
 
   get violation(): Violation | undefined {

@@ -31,6 +31,8 @@ export function watchedEvents(report: Report, reference: ReferenceState): WatchC
   }
 
   function checkRevision(watcher: string, watched: Watched, revision: number): void {
+    // K190: slices keep the order of the keys, which is that of the reference.
+    const inOrder = reference.isSliced(revision) ? String : sorted;
     const found = inOrder(
       watched.told.map(({ isPreviousCompacted, key, previous, record }) => {
         const before = isPreviousCompacted === true ? COMPACTED : recordText(previous);
@@ -123,6 +125,6 @@ function changesOf(
   return texts;
 }
 
-function inOrder(texts: readonly string[]): string {
+function sorted(texts: readonly string[]): string {
   return [...texts].sort((a, b) => (a < b ? -1 : 1)).join();
 }

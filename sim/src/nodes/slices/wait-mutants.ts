@@ -1,0 +1,82 @@
+/** Bugs planted in how a node waits for a deletion in slices, and carries it out. */
+import { type Mutant, mutant, patchesOf } from "../../kernel/mutant.ts";
+
+const kv = patchesOf("kv");
+const node = patchesOf("node");
+
+const READ = "requests/read-path";
+const PASSED = "checkPassed(state, rangeOf(each.keys), revision);";
+
+export const WAIT_MUTANTS: readonly Mutant[] = [
+  mutant("waits: a read sees half a deletion", node(READ, PASSED, ";")),
+  mutant("waits: every read waits", node(READ, PASSED, "checkPassed(state, ALL_KEYS, revision);")),
+  mutant(
+    "waits: a read of the past waits",
+    node(READ, "hasPast ? options.revision : undefined", "undefined"),
+  ),
+  mutant(
+    "waits: a local read waits without a leader",
+    node(READ, "mayGoBack && !knowsLeader()", "false"),
+  ),
+  mutant(
+    "waits: a read from before has the latest revision",
+    kv("core/deletions/state-before", "{ ...now, revision }", "now"),
+  ),
+  mutant(
+    "waits: a transaction reads half a deletion",
+    kv(
+      "core/txn/execute-txn",
+      "executeTxn(guardedCopy(reader)",
+      "executeTxn(new PendingState(reader)",
+    ),
+  ),
+  mutant(
+    "waits: a lease shows deleted keys",
+    node("replica/lease-reads", "checkLeasePassed(state, lease);\n    const", "const"),
+  ),
+  mutant(
+    "waits: a list of leases counts deleted keys",
+    node("replica/lease-reads", "if (keys > 0)", "if (false)"),
+  ),
+  mutant(
+    "waits: a lease is renewed without its key",
+    node("leases/lease-keeper", " || hasEndedWithKey(this.#parts.state, lease, record)", ""),
+  ),
+  mutant(
+    "waits: a lease holds up the expiry of others",
+    node("leases/lease-keeper", "isLosingKeys(this.#parts.state, lease)", "false"),
+  ),
+  mutant(
+    "waits: a watch of other keys stops too",
+    node(
+      "watch/tail-reader",
+      "this.#passTo(deletion.revision);",
+      "this.#passTo(deletion.revision - 1);",
+    ),
+  ),
+  mutant(
+    "waits: a deferred write is not sent again",
+    node("requests/deferred-writes", "outcome = await write.submit(undefined);", "return outcome;"),
+  ),
+  mutant(
+    "waits: a deletion that goes on is said not to be applied",
+    node("requests/deferred-writes", '{ outcome: "unknown" }', '{ outcome: "not_applied" }'),
+  ),
+  mutant(
+    "waits: the caller is answered before the last slice",
+    node("requests/deletion-waits", " && deletionIn(state, keys)?.revision !== revision", ""),
+  ),
+  mutant(
+    "waits: a new leader leaves a deletion open",
+    node(
+      "upkeep/deletion-keeper",
+      "if (this.#isDue())\n",
+      "if (this.#isDue() && this.#parts.raft.driver.view().term === this.term)\n",
+    ),
+    node(
+      "upkeep/deletion-keeper",
+      "rest(LOOK_EVERY_MS))",
+      "rest(LOOK_EVERY_MS), openDeletion(this.#parts.state) || (this.term = this.#parts.raft.driver.view().term))",
+    ),
+  ),
+];
