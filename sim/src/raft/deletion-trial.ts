@@ -1,5 +1,6 @@
 import { encodeUtf8 } from "@caucus/base";
 import { type Command, type LeaderStamps, prefixEnd, readCounters, STATE_LEVEL } from "@caucus/kv";
+import { readSpaceUse } from "@caucus/kv/internal";
 import type { RaftProcess } from "./raft-process.ts";
 import type { RaftWorld } from "./raft-world.ts";
 
@@ -35,11 +36,13 @@ export function tryDeletions(
     if (left !== keys) suite.report(PROPERTY, `${left} keys are left, not ${keys}`);
     inspector.replaced(leader, leader.state);
   };
-  const limits = { copyingBytesMax: COPYING_BYTES_MAX };
+  // A stamp limits the sum over all deletions so far.
+  const bytesMax = readSpaceUse(leader.state).spentBytes + COPYING_BYTES_MAX;
+  const limits = { copyingBytesMax: bytesMax };
   if (!PREFIXES.every((prefix) => areApplied([putsOf(prefix)], {}))) return;
   if (!areApplied(PREFIXES.map(deletionOf), limits)) return;
   expect(KEYS);
-  if (!areApplied([deletionOf("~")], { ...limits, compactingBytesMax: COPYING_BYTES_MAX })) return;
+  if (!areApplied([deletionOf("~")], { ...limits, compactingBytesMax: bytesMax })) return;
   expect(0);
   counters.add("deletion on full disks");
 }
