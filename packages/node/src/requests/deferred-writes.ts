@@ -31,11 +31,11 @@ export interface PendingWrite {
   readonly context: RequestContext;
   /** The memory that it keeps while it waits. */
   readonly bytes: number;
-  /** No attempt is made after this. */
+  /** No attempt is made after this, except that the time for counting is added. */
   readonly deadlineMs: number;
-  /** For how long it waits for the end of a deletion that it has begun. */
+  /** Until when its range is counted, and it waits for the end of a deletion that it has begun. */
   readonly resultDeadlineMs: number;
-  submit(countedBytes: number | undefined): Promise<WriteOutcome>;
+  submit(deadlineMs: number, countedBytes?: number): Promise<WriteOutcome>;
 }
 
 /** K190: undefined unless the command may delete a large range, and all members can slice it. */
@@ -51,21 +51,27 @@ export function slicingOf(
 /** N351: waits, and sends the write again, until it has a final outcome. Throws like a write. */
 export async function concludeDeferred(
   parts: DeferredWriteParts,
-  write: PendingWrite,
+  pending: PendingWrite,
   first: WriteOutcome,
 ): Promise<WriteOutcome> {
-  let outcome = first;
+  let [write, outcome] = [pending, first];
   while (outcome.kind === "failed" && outcome.deferred !== undefined) {
     const { deferral, index, term } = outcome.deferred;
     switch (deferral.cause) {
       case "begun":
         return { kind: "applied", index, term, result: await awaitResult(parts, write, deferral) };
-      case "uncounted":
-        outcome = await write.submit(await countBytes(parts, write, deferral));
+      case "uncounted": {
+        const beganMs = parts.clock.monotonicMs();
+        const countedBytes = await countBytes(parts, write, deferral);
+        // Consul's clients can't name a timeout, and the default would limit the size of their ranges.
+        const laterMs = write.deadlineMs + parts.clock.monotonicMs() - beganMs;
+        write = { ...write, deadlineMs: Math.min(laterMs, write.resultDeadlineMs) };
+        outcome = await write.submit(write.deadlineMs, countedBytes);
         break;
+      }
       case "touches":
         await awaitPassing(parts, write, deferral);
-        outcome = await write.submit(undefined);
+        outcome = await write.submit(write.deadlineMs);
         break;
       default:
         assertNever(deferral.cause);
@@ -106,13 +112,13 @@ async function awaitResult(
 /** K195. The count misses the keys that are put meanwhile. */
 function countBytes(
   parts: DeferredWriteParts,
-  { context, deadlineMs }: PendingWrite,
+  { context, resultDeadlineMs }: PendingWrite,
   { keys }: Deferral,
 ): Promise<number> {
   const { clock, readers, state } = parts;
   const check = (): void => {
     parts.require("not_applied");
-    if (context.isOpen && clock.monotonicMs() < deadlineMs - FURTHER_ATTEMPT_MS_MIN) return;
+    if (context.isOpen && clock.monotonicMs() < resultDeadlineMs - FURTHER_ATTEMPT_MS_MIN) return;
     const message =
       "disk space is short, so the keys of a large range are counted first, which took longer than the timeout; nothing was deleted. Give the request a longer timeout";
     throw new CaucusError("timeout", message, { outcome: "not_applied" });

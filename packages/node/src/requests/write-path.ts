@@ -66,14 +66,14 @@ export function writerOf(parts: WriterParts, authorizer?: Authorizer): KeyValues
 
       const who = authorizer ? authorizer.principal : options.principal;
       const principal = who && encodePrincipal(who);
-      const submit = (countedBytes?: number): Promise<WriteOutcome> => {
+      const submit = (untilMs: number, countedBytes?: number): Promise<WriteOutcome> => {
         const slicing = slicingOf(state, checked, countedBytes);
         const sent = slicing ? encodeSliced(checked, session, slicing) : data;
-        const request = { context, data: sent, deadlineMs, forward, principal };
+        const request = { context, data: sent, deadlineMs: untilMs, forward, principal };
         return new Promise((done) => member.writes.submit(request, done));
       };
       context.logIndex = UNFINISHED;
-      let outcome = await submit();
+      let outcome = await submit(deadlineMs);
       if (outcome.kind === "failed" && outcome.deferred !== undefined) {
         const resultDeadlineMs = resultDeadlineOf(clock, options, deadlineMs);
         const bytes = data.length + resultBytes;
