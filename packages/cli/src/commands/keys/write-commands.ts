@@ -17,6 +17,7 @@ import {
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type {
   BranchResult,
+  Client,
   Keys,
   PutOptions,
   Transport,
@@ -184,7 +185,7 @@ export const DELETE: CliCommand = defineCommand({
     prefix: {
       type: "flag",
       settableBy: "flag",
-      doc: "Deletes all keys that start with KEY in one revision, and prints how many. It is not an error if no key matches.",
+      doc: "Deletes all keys that start with KEY in one revision, and prints how many. It is not an error if no key matches. With the default timeout, the command waits up to a minute if a node is ready.",
     },
     inPieces: {
       requires: ["prefix"],
@@ -217,10 +218,25 @@ export const DELETE: CliCommand = defineCommand({
   },
 });
 
+/** The longest timeout that a node accepts. */
+const DELETION_TIMEOUT_MS = 60_000;
+
+/** A large deletion outlasts the default timeout, which should still end a command that reaches no cluster. */
+async function deletionTimeoutMs(client: Client, flags: WriteFlags): Promise<number> {
+  if (flags.timeoutMs !== CLIENT_SCHEMA.timeoutMs.default) return flags.timeoutMs;
+  const found = new AbortController();
+  const looks = flags.endpoint.map(async (endpoint) => {
+    if ((await client.health(endpoint, { signal: found.signal })).ready) found.abort();
+  });
+  await Promise.allSettled(looks);
+  return found.signal.aborted ? DELETION_TIMEOUT_MS : flags.timeoutMs;
+}
+
 async function deleteAtOnce(flags: WriteFlags, prefix: string): Promise<DeletedKeys> {
-  const { results, revision } = await clientOf(flags)
+  const [client, options] = [clientOf(flags), writeOptions(flags)];
+  const { results, revision } = await client
     .transaction({ success: [{ op: "delete", prefix }] })
-    .commit(writeOptions(flags))
+    .commit({ ...options, timeoutMs: await deletionTimeoutMs(client, flags) })
     .catch((thrown: unknown) => {
       const { code, message, reason } = CaucusError.from(thrown);
       if (reason !== "deletion_too_large") throw thrown;
