@@ -63,5 +63,6 @@ export {
   RETRY_FOR_HEADER,
   TRY_ANOTHER_HEADER,
 } from "./requests/agent-headers.ts";
+export { WriteRouter } from "./requests/write-router.ts";
 export type { PageEncoding, PageFormat } from "./runtime/page-format.ts";
 export { Readers, runInPlace } from "./runtime/readers.ts";
