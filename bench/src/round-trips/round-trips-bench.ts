@@ -14,9 +14,11 @@ import {
 import { RUN_OPTIONS, readRows } from "../runs/fresh-runs.ts";
 import { withSlowDisks } from "../systems/slow-disks.ts";
 import type { System } from "../systems/system.ts";
-import { gets, type Place, puts, WAITS, type Wait } from "./waits.ts";
+import { AT_BOTH_FOLLOWERS, gets, type Place, puts, WAITS, type Wait } from "./waits.ts";
 
 const LOADS = ["quiet", "busy"] as const;
+/** Several election timeouts, so that the leader has given the stopped follower up. */
+const STOPPED_MS = 5_000;
 
 interface Trial extends DistantTrial {
   readonly waits: readonly [string, (typeof WAITS)[string]][];
@@ -31,6 +33,7 @@ export async function benchRoundTrips(args: readonly string[]): Promise<void> {
       calls: { type: "string", default: "30" },
       members: { type: "string", default: "3" },
       "follower-sync-ms": { type: "string" },
+      "stopped-follower": { type: "boolean", default: false },
       rows: { type: "string" },
       load: { type: "string" },
       ...RUN_OPTIONS,
@@ -45,21 +48,43 @@ export async function benchRoundTrips(args: readonly string[]): Promise<void> {
     throw usageError(`--members must be 3 or 5, not "${values.members}"`);
   const all = Object.entries(WAITS);
   const rows = values.rows?.split(",").map((row) => readCount("--rows", row, all.length));
-  const waits = all.filter((_, place) => rows?.includes(place + 1) ?? true);
+  const stopsFollower = values["stopped-follower"];
+  const waits = all
+    .filter((_, place) => rows?.includes(place + 1) ?? true)
+    .filter(([title]) => !(stopsFollower && members === 3 && title === AT_BOTH_FOLLOWERS));
+  if (waits.length === 0) throw usageError("with --stopped-follower, that row needs --members 5");
   const loads = readRows(LOADS, values.load, "--load");
   const given = values["follower-sync-ms"];
   const syncMs = given === undefined ? 0 : readCount("--follower-sync-ms", given, 500);
   if (syncMs > 0 && installed("strace") === undefined)
     throw usageError("--follower-sync-ms needs strace on the PATH");
-  const title =
-    syncMs > 0 ? `Calls while each sync of a follower takes ${syncMs} ms more` : "Calls";
+  const conditions = [
+    ...(syncMs > 0 ? [` while each sync of a follower takes ${syncMs} ms more`] : []),
+    ...(stopsFollower ? [" while one follower is stopped"] : []),
+  ];
+  const title = `Calls${conditions.join(" and")}`;
   for (const roundTripMs of distances) {
     const trial: Trial = { members, roundTripMs, calls, waits, loads };
     await compareDistant(title, values, trial, (systems) => {
       const slow = syncMs > 0 ? systems.flatMap(({ nodes }) => nodes.slice(1)) : [];
       const pids = slow.map(({ pid }) => pid);
-      return withSlowDisks(pids, syncMs, () => measure(systems, trial));
+      return withSlowDisks(pids, syncMs, () =>
+        stopsFollower ? measureWithoutLast(systems, trial) : measure(systems, trial),
+      );
     });
+  }
+}
+
+/** The last member of each system is a follower. */
+async function measureWithoutLast(systems: readonly System[], trial: Trial): Promise<WaitsMs> {
+  const stopped = systems.flatMap(({ nodes }) => nodes.slice(-1));
+  const running = systems.map((system) => ({ ...system, nodes: system.nodes.slice(0, -1) }));
+  try {
+    for (const { pid } of stopped) process.kill(pid, "SIGSTOP");
+    await sleep(STOPPED_MS);
+    return await measure(running, trial);
+  } finally {
+    for (const { pid } of stopped) process.kill(pid, "SIGCONT");
   }
 }
 

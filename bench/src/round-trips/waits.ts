@@ -26,6 +26,9 @@ export interface Wait {
   end?(): Promise<void>;
 }
 
+/** The title of the only row that needs two followers. */
+export const AT_BOTH_FOLLOWERS = "a put at a follower, until its event at the other";
+
 /** Each prepares its call, for keys that begin with `name`. */
 export const WAITS: Readonly<Record<string, (places: Places, name: string) => Promise<Wait>>> = {
   "a linearizable get at a follower": ({ follower }, name) => gets(follower, name),
@@ -35,8 +38,7 @@ export const WAITS: Readonly<Record<string, (places: Places, name: string) => Pr
   }),
   "a put at a follower, until its event there": ({ follower }, name) =>
     events(follower, follower, name),
-  "a put at a follower, until its event at the other": ({ follower, otherFollower }, name) =>
-    events(follower, otherFollower, name),
+  [AT_BOTH_FOLLOWERS]: ({ follower, otherFollower }, name) => events(follower, otherFollower, name),
   "a renewal at a follower": ({ follower }) => renewals(follower),
   "lock and unlock at a follower": async ({ follower }, name) => {
     const lease = await grant(follower);
