@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { AgentProcess, ask, type Endpoint, type ProcessCluster } from "@caucus/cli/testing";
-import type { createClient } from "@caucus/client";
+import { createClient } from "@caucus/client";
 
 /** Registers an instance through Consul's API, with an HTTP check of the agent itself. */
 export async function registerChecked({ apiAddress }: Endpoint, Name = "web"): Promise<void> {
@@ -68,6 +68,20 @@ export async function assertUrlIsServed(
     const [found] = await createOldClient({ endpoints: [`http://${node}`] }).discover("by-url");
     assert.equal(found?.address, WITH_URLS.Address);
   }
+}
+
+/** A range that is sliced from state level 14 on. Each build must count it, and see none of it afterwards. */
+export async function assertDeletesRange({ apiAddress }: Endpoint, prefix: string): Promise<void> {
+  const client = createClient({ endpoints: [`http://${apiAddress}`], timeoutMs: 20_000 });
+  for (const page of ["a", "b"]) {
+    const success = Array.from({ length: 600 }, (_, at) => {
+      return { op: "put", key: `${prefix}${page}${at}`, value: "v" } as const;
+    });
+    await client.transaction({ success }).commit();
+  }
+  const { results } = await client.transaction({ success: [{ op: "delete", prefix }] }).commit();
+  assert.equal(results[0]?.count, 1_200);
+  assert.equal(await client.get(`${prefix}b599`), undefined);
 }
 
 export async function startAgent(

@@ -16,6 +16,7 @@ import { type Client, createClient } from "@caucus/client";
 import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "@caucus/kv";
 import { ROOT, run } from "../src/releases.ts";
 import {
+  assertDeletesRange,
   assertRegistryIsWhole,
   assertUrlIsRefused,
   assertUrlIsServed,
@@ -65,6 +66,7 @@ test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails n
         for (const node of [cluster.node(label), agent, oldAgent])
           assert.equal(await askConsul(node, `kv/held?acquire=${ID}`), "true");
         await Promise.all(loads.map((load) => load.goesOn()));
+        await assertDeletesRange(oldAgent, `range-${step}/`);
         // Until the last step, an old member or the hold keeps the level down.
         const asked = program === now ? [agent, cluster.node(label)] : [agent];
         if (step < 8 && oldLevel < STATE_LEVEL.textAddresses) await assertUrlIsRefused(asked);
@@ -74,6 +76,7 @@ test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails n
         for (const node of cluster.nodes)
           assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
       });
+      await assertDeletesRange(oldAgent, "range/");
       // Under this load, the doctor may also find a slow disk, and exit with 15.
       const doctor = run(process.execPath, [now, "doctor", "--endpoint", endpoints.join()]);
       assert.match(
