@@ -22,6 +22,7 @@ export {
   setMemory,
 } from "./memory-sizes.ts";
 export { partitionPoint } from "./partition-point.ts";
+export { isHost, placeIn, whyUnserved } from "./places.ts";
 export { terminalText } from "./printable.ts";
 export { Semaphore } from "./semaphore.ts";
 export { shellWord } from "./shell-word.ts";

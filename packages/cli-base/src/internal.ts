@@ -8,6 +8,7 @@ export {
   type CommandOptions,
   defineCommand,
   forDemos,
+  warn,
 } from "./command/command.ts";
 export { commandNamed, defineCommandGroup } from "./command/command-group.ts";
 export { commandFirst, withSubcommands } from "./command/command-words.ts";

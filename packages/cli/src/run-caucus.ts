@@ -78,6 +78,7 @@ async function dispatch(
       if (topic === undefined) return await printOverview(sources, context);
       return await (await load(topic, sources)).run([...more, "--help"], context);
     }
+    case "version":
     case "-V":
     case "--version":
       context.stdout.write(`${context.version}\n`);

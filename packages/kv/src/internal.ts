@@ -73,7 +73,6 @@ export { mustLoad } from "./core/registry/registry-feed.ts";
 export {
   checksProblem,
   INTERVAL_MS_MIN,
-  isHost,
   nodeChecksMax,
   registryCapacity,
   TIME_MS_MAX,

@@ -1,8 +1,10 @@
 /** Connects the registry of a node to its gossip, its cluster and the system. */
+
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { CaucusError, type Logger, parseAddress } from "@caucus/base";
-import { ANONYMOUS, isHost } from "@caucus/kv/internal";
+import { isHost } from "@caucus/base/internal";
+import { ANONYMOUS } from "@caucus/kv/internal";
 import {
   type Check,
   type NodeDefinition,

@@ -1,6 +1,6 @@
 /** Defines commands from a schema of their options and a function, and runs them. */
 
-import { CaucusError } from "@caucus/base";
+import { CaucusError, printable } from "@caucus/base";
 import { accessLayer } from "../client/access-layers.ts";
 import { describeSource, type Layer, type Sources, unwrap } from "../options/layers.ts";
 import { type Positional, parseOptions } from "../options/option-parser.ts";
@@ -16,6 +16,7 @@ import { type Environment, readEnvironment } from "../options/read-environment.t
 import type { TextSink } from "../output/console-logger.ts";
 import { type Exit, ExitError, exitNameOf } from "./exit-codes.ts";
 import { type CommandHelp, commandText } from "./help-text.ts";
+import { likelySlips } from "./likely-slips.ts";
 
 /**
  * The parts of the process that a command may use. Only `main` passes those of the real process.
@@ -109,6 +110,8 @@ export function defineCommand<const Schema extends AnySchema>(
           try {
             if (options.check === undefined) checkRules(options.schema, parsed.values);
             else options.check(parsed.values);
+            for (const slip of likelySlips(help.positionals, parsed, context.environment))
+              warn(context, slip);
             return await options.run(parsed.values, context, parsed.positionals, parsed.sources);
           } catch (thrown) {
             throw withOrigins(withHint(thrown, parsed.sources), help.schema, parsed.sources);
@@ -116,6 +119,10 @@ export function defineCommand<const Schema extends AnySchema>(
       }
     },
   };
+}
+
+export function warn({ stderr }: Pick<CommandContext, "stderr">, text: string): void {
+  stderr.write(`caucus: warning: ${printable(text)}\n`);
 }
 
 /** Marks a command that only runs nodes on this machine, to try Caucus out. */

@@ -22,11 +22,16 @@ export function errorOfProblem(status: number, body: unknown, retryAfter?: strin
   const oldest = field("oldest_revision");
   const code = field("code");
   const isOfNode = isErrorCode(code) || (typeof code === "string" && typeof detail === "string");
+  // etcd's JSON gateway answers with a status of gRPC.
+  const advice =
+    typeof code === "number" && typeof fieldOf(body, "message") === "string"
+      ? "it looks like the port of etcd's API (--etcd-addr), so use that of --listen"
+      : "check that it is a Caucus node";
   return new CaucusError(
     codeOf(status, code),
     typeof detail === "string"
       ? detail
-      : `the server answered with HTTP status ${status} and no reason; check that it is a Caucus node`,
+      : `the server answered with HTTP status ${status} and no reason; ${advice}`,
     {
       cause: isOfNode ? undefined : new StrangerError(status),
       reason: isErrorReason(reason) ? reason : undefined,

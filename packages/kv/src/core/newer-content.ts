@@ -1,4 +1,5 @@
 /** What a command of an older kind may hold only from a later state level on. */
+import { isHost } from "@caucus/base/internal";
 import type { AuthRecord, AuthTable } from "../model/auth-command.ts";
 import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
 import { type Check, REGISTRY_LIMITS, type Registration } from "../model/registry-record.ts";
@@ -12,7 +13,7 @@ import {
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { KeyCondition, KeyOperation } from "../model/txn.ts";
 import { isPlainName } from "./auth/validate-auth.ts";
-import { instanceSizeProblem, isHost, quoted, TIME_MS_MAX } from "./registry/validate-registry.ts";
+import { instanceSizeProblem, quoted, TIME_MS_MAX } from "./registry/validate-registry.ts";
 
 export interface NewerContent {
   /** For people. */

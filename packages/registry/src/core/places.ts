@@ -1,22 +1,8 @@
-/** V27: an address is any text, such as a URL. What needs a host looks for one in it. */
-import { type Address, parseIp } from "@caucus/base";
-import { isHost } from "@caucus/kv/internal";
+/** V27: where to connect to a node or an instance, whose address is any text. */
+import type { Address } from "@caucus/base";
+import { placeIn } from "@caucus/base/internal";
 import type { Registration } from "@caucus/kv/registry";
 import type { ServiceEntry } from "./service-view.ts";
-
-/** Captures an IPv6 address in brackets, or else another host, and then the port. */
-const AUTHORITY =
-  /^(?:[a-z][\w+.-]*:\/\/(?:[^/?#]*@)?)?(?:\[([^\]]*)\]|([^:/?#]*))(?::(\d{1,5}))?(?:[/?#]|$)/i;
-
-/** The host is empty for one that stands for all interfaces, and the port is 0 if the text has none. */
-function placeIn(text: string): Address | undefined {
-  if (text === "" || isHost(text)) return { host: text, port: 0 };
-  const [, ipv6, name = "", digits = "0"] = AUTHORITY.exec(text.trim()) ?? [];
-  const [host, port] = [ipv6 ?? name, Number(digits)];
-  if (port > 65_535) return undefined;
-  if (isHost(host)) return { host, port };
-  return parseIp(host) === undefined ? undefined : { host: "", port };
-}
 
 /** Undefined if the address has no host that others can reach. */
 export function hostIn(address: string): string | undefined {

@@ -25,6 +25,7 @@ import {
   needsNewestLevel,
   registering,
   throwExplained,
+  warnIfUnserved,
 } from "./registry-writes.ts";
 
 /** A node is cut off when it has not been level with its leader for so many renewals. */
@@ -293,9 +294,10 @@ export class OwnNode {
   }
 
   async #write(command: RegistryCommand): Promise<void> {
-    const { follower, link } = this.#parts;
+    const { follower, link, logger } = this.#parts;
     const written = link.write(command).catch((thrown) => throwExplained(command, thrown));
     await follower.reach(await written);
+    warnIfUnserved(command, logger);
   }
 
   /** Service files with `host:port` as an address must go on working below state level 13. */

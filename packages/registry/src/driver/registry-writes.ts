@@ -1,5 +1,6 @@
 /** What one client can change. Each call resolves once the change is committed, and visible on this node. */
-import { CaucusError } from "@caucus/base";
+import { CaucusError, type Logger } from "@caucus/base";
+import { whyUnserved } from "@caucus/base/internal";
 import { newerContentOf, STATE_LEVEL } from "@caucus/kv";
 import { aclAllows, spellingOf } from "@caucus/kv/internal";
 import {
@@ -41,6 +42,8 @@ export interface RegistryWritesParts {
   readonly claimed: () => Promise<void>;
   /** Why another process has the name of this node, if one has. */
   readonly rivalry?: () => string | undefined;
+  /** @internal */
+  readonly logger?: Logger;
   readonly setLeft: (hasLeft: boolean) => void;
   /** @internal The client has registered this instance of this node or, with an empty id, a check of the node. */
   readonly registered?: (id: string) => void;
@@ -356,7 +359,16 @@ export class RegistryWrites {
   async #write(command: RegistryCommand): Promise<void> {
     const written = this.#user.write(command).catch((thrown) => throwExplained(command, thrown));
     await this.#parts.follower.reach(await written);
+    warnIfUnserved(command, this.#parts.logger);
   }
+}
+
+/** Consul's API has no place for a warning in its answer. */
+export function warnIfUnserved(command: RegistryCommand, logger: Logger | undefined): void {
+  const part = command.kind === "register-entry" ? command.instance : command;
+  if (part === undefined || !("registration" in part)) return;
+  const why = whyUnserved(part.registration.id, part.registration.address);
+  if (why !== undefined) logger?.warn(why);
 }
 
 const NOT_APPLIED = { outcome: "not_applied" } as const;

@@ -171,6 +171,7 @@ export class Registry {
       follower: this.#follower,
       checks: this.#checks,
       pauses: this.#pauses,
+      logger: this.#parts.logger,
       loaded: () => this.catalog(),
       isCutOff: () => this.isCutOff,
       rivalry: () => this.#own.rivalry,

@@ -9,8 +9,9 @@ import {
   print,
   tableText,
 } from "@caucus/cli-base/internal";
-import { accessOptions, askNodes, CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { AccessQuestion } from "@caucus/client";
+import { etcdUsersSetting } from "./auth-settings.ts";
 import { dateText, namesText } from "./auth-text.ts";
 import { QUOTA_COMMAND } from "./quota-commands.ts";
 import { ROLE_COMMAND } from "./role-commands.ts";
@@ -83,15 +84,8 @@ const SETTINGS_COMMAND: CliCommand = defineCommand({
     ...CLIENT_SCHEMA,
   },
   async run(flags, context) {
-    const { endpoint, etcdUsers, timeoutMs } = flags;
-    const request = { ...accessOptions(flags), timeoutMs, path: "/api/auth/settings" };
-    if (etcdUsers !== "unchanged")
-      await askNodes(endpoint, {
-        ...request,
-        method: "PUT",
-        body: { etcd_users: etcdUsers === "on" },
-      });
-    const { etcd_users: isOn } = await askNodes<{ etcd_users: boolean }>(endpoint, request);
+    const wanted = flags.etcdUsers === "unchanged" ? undefined : flags.etcdUsers === "on";
+    const isOn = await etcdUsersSetting(flags, wanted);
     print(context, flags, { etcdUsers: isOn }, `etcd-users  ${isOn ? "on" : "off"}`);
     return "ok";
   },

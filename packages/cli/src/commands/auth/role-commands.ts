@@ -8,6 +8,7 @@ import {
   optionName,
   print,
   tableText,
+  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { GrantView, RoleContent } from "@caucus/client";
@@ -49,6 +50,8 @@ const SET = defineChange({
       limits: { requestsPerSecond, writeBytesPerSecond, streams, leases, sessions },
     } as RoleContent);
     print(context, flags, receipt, `role ${name} is set`);
+    for (const text of permissions.filter((each) => /=.*\/$/.test(each)))
+      warn(context, `${text} covers only the one key of that name; for a prefix, write '${text}*'`);
     return "ok";
   },
 });

@@ -11,10 +11,12 @@ import {
   readFailureText,
   readTextFile,
   tableText,
+  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { givenValue } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";
+import { etcdUsersSetting } from "./auth-settings.ts";
 import { namesIn, namesText } from "./auth-text.ts";
 import { passwordsIn } from "./password-lines.ts";
 
@@ -40,6 +42,13 @@ const SET = defineChange({
   async run(flags, context, [name = ""]) {
     const user = { roles: namesIn(flags.roles), isDisabled: flags.disabled };
     print(context, flags, await clientOf(flags).auth.setUser(name, user), `user ${name} is set`);
+    const [, commonName] = /^cert:(.*)/.exec(name) ?? [];
+    // The change is made, so a failure to ask must not fail the command.
+    if (commonName !== undefined && (await etcdUsersSetting(flags).catch(() => false)))
+      warn(
+        context,
+        `this has no effect: the cluster follows etcd's rules, as after an import, so a certificate is the user of its common name. Set user:${commonName} instead`,
+      );
     return "ok";
   },
 });

@@ -13,6 +13,7 @@ import {
   defineCommandGroup,
   forDemos,
   jsonText,
+  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ClusterView, MembershipReceipt } from "@caucus/client";
@@ -162,6 +163,11 @@ const REMOVE: CliCommand = defineChange({
     const id = idOf(text);
     const receipt = await clientOf(flags).removeMember(id, { force: flags.force });
     printChange(flags, context, `node ${id} is removed`, receipt);
+    if ([...receipt.learners, ...receipt.voters].includes(id))
+      warn(
+        context,
+        `another member with the id ${id} stays, and goes on receiving all data; it stood by to replace this one. Run the command again to remove it too, or promote it`,
+      );
     return "ok";
   },
 });

@@ -13,7 +13,7 @@ import {
   NAME,
   TEXT,
 } from "./instance-flags.ts";
-import { show } from "./service-text.ts";
+import { show, warnIfUnserved } from "./service-text.ts";
 
 const TARGET = {
   id: { ...TEXT, defaultText: "NAME", doc: "The id of the instance, which is unique on its node." },
@@ -48,6 +48,7 @@ const REGISTER = defineChange({
       receipt,
       printable(`${id} is registered on node ${node}, with the address ${address}`),
     );
+    warnIfUnserved(context, receipt);
     return "ok";
   },
 });

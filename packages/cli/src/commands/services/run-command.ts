@@ -16,6 +16,7 @@ import { defineChange } from "../client/fence.ts";
 import { reporter } from "../client/until-stopped.ts";
 import { ENDING_SIGNALS, GuardedProgram, OTHER_SIGNALS } from "../locks/guarded-program.ts";
 import { INSTANCE_SCHEMA, INTEGER, instanceOf, NAME, TEXT } from "./instance-flags.ts";
+import { warnIfUnserved } from "./service-text.ts";
 
 /** For so long at most, a signal is held back until the instance is out of traffic. */
 const LEAVE_MS_MAX = 1_000;
@@ -59,6 +60,7 @@ async function runRegistered(
   name: string,
   argv: readonly string[],
 ): Promise<Exit> {
+  warnIfUnserved(context, { id: name, address: flags.address ?? "" });
   const starting = new AbortController();
   let running: { readonly program: GuardedProgram; readonly instance: Registration } | undefined;
   // Under nohup, SIGHUP must end nothing.

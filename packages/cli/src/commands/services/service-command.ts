@@ -14,7 +14,14 @@ import { untilStopped } from "../client/until-stopped.ts";
 import { CHANGE_COMMANDS } from "./change-commands.ts";
 import { FLAG, INTEGER, NAME, TAGS, TEXT } from "./instance-flags.ts";
 import { RUN_COMMAND } from "./run-command.ts";
-import { historyText, instanceLine, instancesText, serviceJson, show } from "./service-text.ts";
+import {
+  historyText,
+  instanceLine,
+  instancesText,
+  serviceJson,
+  show,
+  warnIfUnserved,
+} from "./service-text.ts";
 
 const COUNTS = ["passing", "warning", "critical"] as const;
 const COUNT_TITLES = COUNTS.map((status) => status.toUpperCase());
@@ -55,6 +62,7 @@ const SHOW = defineCommand({
     const warn = (text: string): void => void context.stderr.write(`caucus: ${printable(text)}\n`);
     const found = await services.show(name, { available: flags.available, tags: flags.tag });
     if (found.cutOff) warn("this node is cut off from its cluster, so its copy may be old");
+    for (const instance of found.instances) warnIfUnserved(context, instance);
     const asked =
       flags.history > 0 ? services.history({ service: name, limit: flags.history }) : undefined;
     const history = await asked?.catch((thrown: unknown) => {

@@ -1,7 +1,7 @@
 /** What `caucus service` prints. Names, tags and output are users' text, so all of it is made printable. */
 import { apiJson, formatAddress, parseAddress, printable } from "@caucus/base";
-import { terminalText } from "@caucus/base/internal";
-import { type CommandContext, jsonText, tableText } from "@caucus/cli-base/internal";
+import { terminalText, whyUnserved } from "@caucus/base/internal";
+import { type CommandContext, jsonText, tableText, warn } from "@caucus/cli-base/internal";
 import type { ServiceEvent, ServiceInstance } from "@caucus/client";
 
 const NOTE_CHARACTERS_MAX = 120;
@@ -75,4 +75,12 @@ function shortened(text: string): string {
   const characters = [...text];
   if (characters.length <= NOTE_CHARACTERS_MAX) return text;
   return `${characters.slice(0, NOTE_CHARACTERS_MAX - 1).join("")}…`;
+}
+
+export function warnIfUnserved(
+  context: CommandContext,
+  { address, id }: Pick<ServiceInstance, "address" | "id">,
+): void {
+  const why = whyUnserved(id, address);
+  if (why !== undefined) warn(context, why);
 }

@@ -1,5 +1,7 @@
 /** Each function returns what is wrong with its argument, or undefined if nothing is. */
+
 import { parseAddress, parseIp } from "@caucus/base";
+import { isHost } from "@caucus/base/internal";
 import type { CheckReport, Subject } from "../../model/registry-command.ts";
 import {
   type Check,
@@ -29,7 +31,6 @@ const REMOVE_AFTER_MS_MIN = 60_000;
 const RESULTS_MAX: number = 2 ** 31 - 1;
 const LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
 const NODE_NAME = new RegExp(`^${LABEL}(?:\\.${LABEL})*$`);
-const HOST_NAME = /^[\w-]{1,63}(\.[\w-]{1,63})*\.?$/;
 const HTTP_TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
 
 /** A host often has a check for each disk and daemon, so a node may have more than an instance. */
@@ -199,11 +200,6 @@ function textProblem(field: string, text: string, bytesMax: number, bytesMin = 0
   const bytes = utf8Bytes(text);
   if (bytes >= bytesMin && bytes <= bytesMax) return undefined;
   return `${field} must have ${bytesMin} to ${bytesMax} bytes, not ${bytes}`;
-}
-
-/** Whether the text is a host name, or an IP address that others can reach. */
-export function isHost(text: string): boolean {
-  return parseIp(text)?.some((octet) => octet > 0) ?? (text.length < 254 && HOST_NAME.test(text));
 }
 
 /** Like Consul, it takes any text but the address on which a program listens to all interfaces. */

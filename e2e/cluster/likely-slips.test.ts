@@ -1,0 +1,105 @@
+/** Commands that succeed, but not at what their user meant, say so. Their exit codes stay. */
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { eventually, freePorts } from "@caucus/base/testing";
+import { runCommand, scratchFolder } from "@caucus/cli/internal";
+import { clusterView, RegistryCluster, withCluster } from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
+import { ConsulApi } from "../consul/consul-api.ts";
+
+test("a prefix and a permission that are spelled as the other cause a warning", async (t) => {
+  await using cluster = await RegistryCluster.start({ secret: createSecret() });
+  const asRoot = [
+    `--endpoint=https://${cluster.members.node(1).apiAddress}`,
+    `--secret-file=${cluster.members.secretFile}`,
+  ];
+  const run = (line: string) => runCommand([...line.split(" "), ...asRoot]);
+  await eventually("a key", () => cluster.caucus("kv", "put", "app/a", "1"));
+  for (const line of [
+    "auth quota set app/* --keys-max 2",
+    "auth quota delete app/*",
+    "auth can read app/* --prefix",
+    "export --prefix app/*",
+    "kv list app/*",
+    "kv usage app/*",
+    "kv changes app/*",
+    "kv delete app/* --prefix",
+    "service list --prefix app/*",
+  ]) {
+    const { code, err } = await run(line);
+    assert.match(`${code} ${err}`, /^0 caucus: warning: the \* in .* did you mean "app\/"\?/, line);
+  }
+  assert.equal((await run("kv get app/a")).code, 0);
+  for (const line of ["kv put app/* 1", "kv changes app/* --exact", "auth role set a read=app/*"])
+    assert.equal((await run(line)).err, "", line);
+  assert.match((await run("kv list app/* --keys-only")).out, /^app\/\*\n$/);
+  assert.match((await run("auth role set b read=app/")).err, /only the one key.*'read=app\/\*'/);
+
+  assert.equal((await run("auth user set cert:app --disabled")).err, "");
+  await run("auth settings --etcd-users on");
+  assert.match((await run("auth user set cert:app --disabled")).err, /no effect.*Set user:app/);
+
+  const password = join(scratchFolder(t), "password");
+  writeFileSync(password, "secret \n");
+  const { err } = await run(
+    `export --etcd-snapshot ${password}.db --root-password-file ${password}`,
+  );
+  assert.match(err, /ends with a blank/);
+});
+
+test("V27: an address that DNS can't serve is registered, with a warning", async () => {
+  await using cluster = await RegistryCluster.start();
+  const agent = await cluster.addAgent("edge");
+  const run = (...words: string[]) => runCommand([...words, `--endpoint=${agent.apiAddress}`]);
+  const register = (name: string, address: string) =>
+    eventually("the agent is ready", async () => {
+      const ran = await run("service", "register", name, "--port=80", "--address", address);
+      return ran.code === 0 && ran;
+    });
+  const warning = /"10.0.0.7 172.17.0.1 " of web is not one host, so DNS/;
+  assert.match((await register("web", "10.0.0.7 172.17.0.1 ")).err, warning);
+  assert.match((await run("service", "show", "web")).err, warning);
+  assert.equal((await register("api", "grpc://10.0.0.7:9000")).err, "");
+
+  const member = cluster.members.node(1);
+  await new ConsulApi(agent).ok("PUT agent/service/register", { Name: "db", Address: "a b" });
+  const Service = { Service: "pg", Address: "a b" };
+  await new ConsulApi(member).ok("PUT catalog/register", { Node: "far", Address: "::1", Service });
+  await eventually("the logs", () => {
+    assert.match(agent.output, /of db is not one host/);
+    assert.match(member.output, /of pg is not one host/);
+  });
+});
+
+test("a guessed variable, command or port gets the right one", async () => {
+  const etcd = `127.0.0.1:${(await freePorts(1))[0]}`;
+  await using cluster = await RegistryCluster.start({ flags: ["--etcd-addr", etcd] });
+  const { apiAddress } = cluster.members.node(1);
+  const { err } = await runCommand(["kv", "get", "a", `--endpoint=${etcd}`]);
+  assert.match(err, /port of etcd's API/);
+  const environment = { CAUCUS_HTTP_ADDR: apiAddress, CAUCUS_ENDPOINT: apiAddress };
+  assert.equal((await runCommand(["kv", "put", "a", "1"], { environment })).err, "");
+  assert.deepEqual(await runCommand(["version"]), await runCommand(["--version"]));
+});
+
+test("N28: a removal that leaves a member of that id says so", async () => {
+  await withCluster({ flags: ["--replace-after-ms=3600000"] }, async (cluster) => {
+    const [one, three] = [cluster.node(1), cluster.node(3)];
+    await three.kill("SIGTERM");
+    await rm(three.dataDirectory, { recursive: true });
+    await three.start();
+    await eventually(
+      "a learner stands by",
+      async () => (await clusterView(one)).members.length === 4,
+    );
+    const remove = () => runCommand(["cluster", "remove", "3", `--endpoint=${one.apiAddress}`]);
+    const first = await remove();
+    assert.match(`${first.code} ${first.err}`, /^0 .*another member with the id 3 stays/);
+    const second = await remove();
+    assert.deepEqual([second.code, second.err], [0, ""]);
+    assert.equal((await clusterView(one)).members.length, 2);
+  });
+});
