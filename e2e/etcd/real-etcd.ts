@@ -90,25 +90,35 @@ export async function startAsPrinted(
   return Object.assign(startCaucus(argv), { listen });
 }
 
-/** Runs the two commands that an export has printed, for one member at `clientUrl`. It may not serve yet. */
+/**
+ * Runs the two commands that an export has printed, for one member at `clientUrl`. It may not serve yet.
+ * `given` has other values for their placeholders.
+ */
 export async function restoreAsPrinted(
   printed: string,
   folder: string,
   clientUrl: string,
+  given: Readonly<Record<string, string>> = {},
 ): Promise<CaucusProcess> {
+  const { NAME: name = "back", "PEER-URL": peerUrl = `http://${await freeAddress()}` } = given;
+  const listening = (url: string): string => url.replace("localhost", "127.0.0.1");
   const values: Record<string, string> = {
-    NAME: "back",
-    EMPTY: join(folder, "restored"),
-    "PEER-URL": `http://${await freeAddress()}`,
+    NAME: name,
+    EMPTY: join(folder, `restored-${name}`),
+    "NAME=PEER-URL": `${name}=${peerUrl}`,
+    "PEER-URL": peerUrl,
+    "PEER-LISTEN-URL": listening(peerUrl),
     "CLIENT-URL": clientUrl,
+    "CLIENT-LISTEN-URL": listening(clientUrl),
     "SERVER.crt": join(folder, "server.crt"),
     "SERVER.key": join(folder, "server.key"),
     "CLIENT-CA.crt": join(folder, "ca.crt"),
+    ...given,
   };
   const argumentsOf = (program: string): string[] =>
     (new RegExp(`^ {2}${program} (.*)`, "m").exec(printed)?.[1] ?? assert.fail(printed))
       .split(" ")
-      .map((word) => word.replace(/[^=]+/g, (part) => values[part] ?? part));
+      .map((word) => values[word] ?? word);
   await promisify(execFile)("etcdctl", argumentsOf("etcdutl"));
   return startProgram("etcd", argumentsOf("etcd"));
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { CAUCUS_BIN } from "@caucus/cli/internal";
 import { installed, RegistryCluster } from "@caucus/cli/testing";
 import { ConsulApi } from "../../consul/consul-api.ts";
 import { textOf } from "../../testing/programs.ts";
@@ -35,15 +36,13 @@ test(
     const run = (at: string, lines: string) =>
       shell(
         `cd ${stage.folder}; export CONSUL_HTTP_ADDR=${at}; consul() { ${installed("consul")} "$@"; }`,
+        `caucus() { "${process.execPath}" "${CAUCUS_BIN}" "$@"; }`,
         lines,
       );
-    await run(cluster.members.node(1).apiAddress, save);
+    const { apiAddress } = cluster.members.node(1);
+    await run(apiAddress, save.replace(/15000 .* >/, `100 --endpoint ${apiAddress} >`));
     await run(address, load);
-    assert.match((await theirs.ask("kv/leader")).text, /"bWU="/);
-    assert.deepEqual(await contentOf(theirs), await contentOf(ours));
     await ours.ok(`PUT session/destroy/${ID}`, "");
-    await run(cluster.members.node(1).apiAddress, save);
-    await run(address, load);
     assert.deepEqual(await contentOf(theirs), await contentOf(ours));
     assert.equal((await contentOf(theirs))?.length, 6);
   }),

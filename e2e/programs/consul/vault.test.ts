@@ -74,7 +74,10 @@ test(
       await ask(line);
 
     await restart(() =>
-      runRecipe("Under Vault", stage.folder, { CAUCUS_ENDPOINT: address, revision }),
+      runRecipe("operating/backups.md", "Under Vault", stage.folder, {
+        CAUCUS_ENDPOINT: address,
+        revision,
+      }),
     );
     await ask("PUT kept/later", { is: "green" });
     await ask("POST sys/mounts/third", { type: "kv" });

@@ -233,7 +233,7 @@ export async function undoesDeletionsOfOwners(
   await stage.write("stop-controllers", "");
   await example.script.saw(/controller manager is stopped/);
   for (const namespace of NAMESPACES) {
-    const printed = await runRecipe("Under Kubernetes", stage.folder, {
+    const printed = await runRecipe("guides/kubernetes.md", "Undo a deletion", stage.folder, {
       ...environment,
       namespace,
       revision,

@@ -1,9 +1,11 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
+export { ConsulEntries } from "./formats/consul-entries.ts";
 export { FORMATS, type Format, type Input, readInput } from "./formats/import-formats.ts";
 export { checkedKeys, type ImportedKey, type Unit } from "./formats/imported-keys.ts";
 export { lineOf } from "./formats/key-lines.ts";
 export { AS_PRINTED, isEncodedText } from "./formats/store-dumps.ts";
+export { type LaterWrites, notQuiet } from "./later-writes.ts";
 export {
   FROM_CONSUL_SCHEMA,
   FROM_ETCD_SCHEMA,

@@ -10,6 +10,7 @@ import {
   keysText,
   type ProgressBar,
   readSmallFile,
+  warn,
 } from "@caucus/cli-base/internal";
 import { interruptible } from "@caucus/cli-base/internal/process";
 import type { importStore } from "@caucus/node";
@@ -112,6 +113,17 @@ async function readPem(path: string, what: string, parse: (pem: string) => void)
   } catch {
     throw usage(`${path} must have ${what}, as PEM`);
   }
+}
+
+/** Drops only the end of the line, because blanks may belong to a password. */
+export async function readPassword(file: string, context: CommandContext): Promise<string> {
+  const password = (await readSmallFile(file)).replace(/\r?\n$/, "");
+  if (/^[ \t]|[ \t]$/.test(password))
+    warn(
+      context,
+      `the password in ${file} begins or ends with a blank, which counts as part of it`,
+    );
+  return password;
 }
 
 export function usage(message: string): ExitError {

@@ -1,13 +1,16 @@
 /** Reads a snapshot of etcd 3, or the database of a stopped member (docs/wire/etcd-database.md). */
+
 import type { FileHandle } from "node:fs/promises";
 import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { DecodeError, latin1, printable } from "@caucus/base";
 import type { KeyChange, ReplayedSource } from "@caucus/node/internal";
 import { StoredLeaseSchema, StoredRoleSchema, StoredUserSchema } from "../generated/database_pb.ts";
 import { KeyValueSchema } from "../generated/mvcc_pb.ts";
+import { AlarmMemberSchema } from "../generated/rpc_pb.ts";
 import { leaseOf } from "../services/keys.ts";
 import { BoltFile, type BoltRow } from "./bolt-file.ts";
 import { entryOf, numberOf } from "./entries.ts";
+import { alarmWarnings } from "./etcd-alarms.ts";
 import { type EtcdRights, type EtcdUser, rightsOf } from "./etcd-rights.ts";
 
 const BATCH_BYTES: number = 4 * 1_024 * 1_024;
@@ -17,7 +20,7 @@ const CHANGE_BYTES = 512;
 export const ROW_KEY_BYTES = 17;
 export const SEPARATOR = 0x5f;
 const DELETION = 0x74;
-const NEWEST_MINOR = 6;
+const NEWEST_MINOR = 7;
 const ORPHANS_SHOWN_MAX = 20;
 
 /** Throws DecodeError if the file is damaged. */
@@ -128,7 +131,10 @@ export class EtcdDatabase implements ReplayedSource {
     const orphans = [...this.#orphans]
       .slice(0, ORPHANS_SHOWN_MAX)
       .map((name) => printable(JSON.stringify(textOf(Buffer.from(name, "latin1")))));
+    // An alarm is the key of its row.
+    const alarms = Array.from(this.#rows("alarm"), ({ key }) => decode(AlarmMemberSchema, key));
     return [
+      ...alarmWarnings(alarms),
       orphans.length > 0 &&
         `the file lacks the lease of ${this.#orphans.size} of its keys. As in etcd, they never expire; delete those that should. Among them: ${orphans.join(", ")}`,
       !this.#bolt.hasHash &&

@@ -15,7 +15,7 @@ import { bcryptProblem } from "@caucus/security/internal";
 import { ourRoleName, ROOT } from "../services/auth/names.ts";
 import { type EtcdPermission, grantOf } from "../services/auth/permissions.ts";
 import { emptyRole } from "../services/auth/roles.ts";
-import type { EtcdFlags } from "./etcd-flags.ts";
+import { type EtcdFlags, retentionOf } from "./etcd-flags.ts";
 
 /** Nobody needs it, but scripts for 0.4.0 grant it. */
 const LEASES_ROLE = "etcd-leases";
@@ -111,6 +111,7 @@ export function rightsOf(access: EtcdAccess): EtcdRights {
   return {
     records,
     isGuarded,
+    retention: listeners && retentionOf(listeners.flags),
     hasAuth,
     certificates,
     roles,

@@ -3,6 +3,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import {
   listAuthRecords,
   listLeases,
+  type RetentionPolicy,
   readCounters,
   readQuotas,
   type StateReader,
@@ -15,6 +16,7 @@ import {
   readConsulHead,
   readConsulSession,
   readThrottles,
+  retentionInForce,
   skippedNumber,
 } from "@caucus/kv/internal";
 import { readRegistryHead } from "@caucus/kv/registry";
@@ -34,6 +36,7 @@ export class EtcdSnapshot {
   /** Whether the cluster refused clients without a credential. */
   readonly wasSecured: boolean;
   readonly rights: ExportedRights;
+  readonly retention: RetentionPolicy;
   /** These two are complete once all pages have been taken. */
   readonly counts = { keys: 0, leases: 0, largestRowBytes: 0 };
   readonly leftBehind: LeftBehind = new LeftBehind();
@@ -46,6 +49,7 @@ export class EtcdSnapshot {
     this.revision = skippedNumber(revision, nowMs);
     this.wasSecured = auth.isRequired;
     this.rights = exportedRights(state, rootPassword, this.leftBehind);
+    this.retention = retentionInForce(state).policy;
     this.#listOthers();
   }
 

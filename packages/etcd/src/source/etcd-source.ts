@@ -3,14 +3,15 @@ import { CaucusError } from "@caucus/base";
 import { type KeyEntry, keyAfter } from "@caucus/kv";
 import type { ImportSource } from "@caucus/node";
 import type { FollowedSource } from "@caucus/node/internal";
-import { KV, Lease } from "../generated/rpc_pb.ts";
+import { KV, Lease, Maintenance } from "../generated/rpc_pb.ts";
 import { NO_BOUND } from "../services/auth/permissions.ts";
 import { idOf, leaseOf } from "../services/keys.ts";
 import { entryOf, numberOf } from "./entries.ts";
+import { alarmWarnings } from "./etcd-alarms.ts";
 import { askEach, type EtcdCallOptions, EtcdCalls } from "./etcd-calls.ts";
 import type { EtcdRights } from "./etcd-rights.ts";
 import { EventFeed } from "./event-feed.ts";
-import { LiveAccess, type LiveAccessOptions } from "./live-access.ts";
+import { LiveAccess, type LiveAccessOptions, unlessRefused } from "./live-access.ts";
 
 /** etcd counts the rest of a range for each page, so pages grow until they have about this size. */
 const PAGE_BYTES = 8 * 1_024 * 1_024;
@@ -95,6 +96,12 @@ export class EtcdSource implements ImportSource, FollowedSource {
   rights(): Promise<EtcdRights> {
     this.#rights ??= this.#access.rights();
     return this.#rights;
+  }
+
+  /** @internal Why its data may be doubtful. */
+  async warnings(): Promise<readonly string[]> {
+    const raised = await this.#calls.call(Maintenance.method.alarm, {}).catch(unlessRefused);
+    return alarmWarnings(raised?.alarms ?? []);
   }
 
   prepare(): Promise<unknown> {

@@ -1,5 +1,7 @@
 /** E16: makes the users and roles of an etcd of ours. What etcd can't express is left out, never widened. */
+
 import { create, toBinary } from "@bufbuild/protobuf";
+import { printable } from "@caucus/base";
 import {
   BUILT_IN_ROLES,
   compareBytes,
@@ -24,6 +26,10 @@ export interface ExportedRights {
   readonly roles: readonly Row[];
   /** Whether somebody could manage this etcd with authentication on. */
   readonly canRootSignIn: boolean;
+  /** Whether a user has roles but no password, and so signs in with a certificate. */
+  readonly needsCertificates: boolean;
+  /** Who can do less with authentication on, each with the remedy. */
+  readonly lockouts: readonly string[];
 }
 
 /** With `rootPassword`, root is a user with that password and the role root, whatever it was. */
@@ -32,7 +38,8 @@ export function exportedRights(
   rootPassword: string | undefined,
   left: LeftBehind,
 ): ExportedRights {
-  const users = usersOf(state, left);
+  const lockouts: string[] = [];
+  const users = usersOf(state, left, lockouts);
   if (rootPassword !== undefined) {
     const roles = [...new Set([ourRoleName(ROOT), ...(users.get(ROOT)?.roles ?? [])])];
     const password = { id: "", hash: hashForEtcd(rootPassword) };
@@ -48,7 +55,17 @@ export function exportedRights(
   ];
   const known = new Set(roles.map(({ name }) => name));
   const root = users.get(ROOT);
+  const needsCertificates = [...users].some(
+    ([name, user]) => name !== ROOT && user.password === undefined && user.roles.length > 0,
+  );
+  lockouts.push(...lockoutsOf(users, roles, needsCertificates));
+  if (listAuthRecords(state, "token", "", AUTH_RECORDS_MAX).some((token) => !token.isInvitation))
+    lockouts.push(
+      "clients with a token, because etcd takes none; give each a user with a password or a certificate",
+    );
   return {
+    needsCertificates,
+    lockouts: lockouts.map(printable),
     users: inOrder(Array.from(users, ([name, user]) => userRow(name, user, known, left))),
     roles: inOrder(roles.map((role) => roleRow(role, left))),
     canRootSignIn: root?.roles.includes(ourRoleName(ROOT)) === true && hashOf(root) !== "",
@@ -56,22 +73,81 @@ export function exportedRights(
 }
 
 /** By their names in etcd. */
-function usersOf(state: StateReader, left: LeftBehind): Map<string, User> {
+function usersOf(state: StateReader, left: LeftBehind, lockouts: string[]): Map<string, User> {
   const all = listAuthRecords(state, "user", "", AUTH_RECORDS_MAX);
   const disabled = new Set(all.filter(({ isDisabled }) => isDisabled).map(({ name }) => name));
   const settings = listAuthRecords(state, "setting", "", AUTH_RECORDS_MAX);
   const hasEtcdUsers = settings.some(({ name }) => name === ETCD_USERS);
   const users = new Map<string, User>();
-  for (const user of all) {
+  const others = all.filter(({ name }) => !name.startsWith(USER_PREFIXES.password));
+  for (const user of all.filter(({ name }) => name.startsWith(USER_PREFIXES.password))) {
     const name = user.name.slice(USER_PREFIXES.password.length);
-    if (!user.name.startsWith(USER_PREFIXES.password))
-      left.name("users of tokens, JWTs and certificates", user.name);
     // etcd would take the certificate for this user.
-    else if (user.isDisabled || (!hasEtcdUsers && disabled.has(USER_PREFIXES.certificate + name)))
+    if (user.isDisabled || (!hasEtcdUsers && disabled.has(USER_PREFIXES.certificate + name)))
       left.name("users that are disabled, or whose certificate is", name);
     else users.set(name, user);
   }
+  for (const user of others) {
+    const name = user.name.slice(USER_PREFIXES.certificate.length);
+    const counts =
+      !hasEtcdUsers && !user.isDisabled && !disabled.has(USER_PREFIXES.password + name);
+    const isInUse =
+      counts && user.name.startsWith(USER_PREFIXES.certificate) && user.roles.length > 0;
+    const obstacle = isInUse ? addCertificate(users, name, user) : undefined;
+    if (obstacle !== undefined)
+      lockouts.push(`the certificate of ${user.name}, because ${obstacle}`);
+    if (!isInUse || obstacle !== undefined)
+      left.name("users of tokens, JWTs and certificates", user.name);
+  }
   return users;
+}
+
+/** etcd takes a certificate for the user with its common name. Returns why this one can't be such a user. */
+function addCertificate(users: Map<string, User>, name: string, user: User): string | undefined {
+  const namesake = users.get(name);
+  const roles = [...new Set([...(namesake?.roles ?? []), ...user.roles])];
+  if (name.includes("://"))
+    return "etcd reads only the common name; give the same roles to user:COMMON-NAME, and export again";
+  // Those who know that user's password, or root's new one, must gain nothing.
+  const isShared = name === ROOT || namesake?.password !== undefined;
+  if (isShared && roles.length > (namesake?.roles.length ?? 0))
+    return `it would share its roles with the password of that name; give them to user:${name}, and export again`;
+  users.set(name, { ...(namesake ?? user), roles });
+  return undefined;
+}
+
+function lockoutsOf(
+  users: ReadonlyMap<string, User>,
+  roles: readonly RoleRecord[],
+  needsCertificates: boolean,
+): readonly string[] {
+  const who = (isMeant: (user: User) => boolean): string =>
+    [...users]
+      .filter(([, user]) => isMeant(user))
+      .map(([name]) => JSON.stringify(name))
+      .join(", ");
+  const withRole = (isMeant: (role: RoleRecord) => boolean): string => {
+    const meant = new Set(roles.filter(isMeant).map(({ name }) => name));
+    return who(
+      (user) =>
+        !user.roles.includes(ourRoleName(ROOT)) && user.roles.some((role) => meant.has(role)),
+    );
+  };
+  const unchecked = who((user) => user.password !== undefined && hashOf(user) === "");
+  const writers = withRole(({ grants }) =>
+    grants.some(({ verbs }) => verbs.includes("write") !== verbs.includes("delete")),
+  );
+  const compactors = withRole(({ rights }) => rights.includes("history:compact"));
+  const withPassword = needsCertificates ? who((user) => user.password !== undefined) : "";
+  return [
+    unchecked && `${unchecked}, until you set their passwords with etcdctl user passwd`,
+    writers &&
+      `${writers} from changing some keys, because etcd grants write and delete only together; give their roles both, and export again`,
+    compactors &&
+      `${compactors} from compacting, from etcd 3.4.42, 3.5.28 and 3.6.9 on, where only root may; keep the --auto-compaction options below`,
+    withPassword &&
+      `${withPassword} unless they show a certificate too, because --client-cert-auth demands one of every client`,
+  ].filter((line) => line !== "");
 }
 
 /** Empty if etcd can't check it. No password matches an empty hash. */

@@ -149,7 +149,7 @@ export class LiveAccess {
 }
 
 /** Passes on the errors that say nothing about rights or about what this etcd can do. */
-function unlessRefused(thrown: unknown): undefined {
+export function unlessRefused(thrown: unknown): undefined {
   const isOfEtcd = thrown instanceof CaucusError && thrown.message.startsWith("etcd at ");
   if (isOfEtcd && thrown.code !== "unavailable" && thrown.code !== "overloaded") return undefined;
   throw thrown;

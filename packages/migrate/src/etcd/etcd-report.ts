@@ -17,9 +17,11 @@ import { etcdGuards } from "./etcd-guards.ts";
 
 export type EtcdReport = Followed &
   Guards &
-  Omit<EtcdRights, "records"> & {
+  Omit<EtcdRights, "records" | "retention"> & {
     readonly digest?: string;
     readonly retention: typeof ETCD_RETENTION;
+    /** Whether that follows etcd's automatic compaction. */
+    readonly isRetentionCopied: boolean;
   };
 
 export interface EtcdPlace {
@@ -34,7 +36,8 @@ export function etcdReport(copied: Followed, rights: EtcdRights, heldLevel?: num
     ...copied,
     ...told,
     ...withHold(etcdGuards(rights), heldLevel),
-    retention: ETCD_RETENTION,
+    retention: rights.retention ?? ETCD_RETENTION,
+    isRetentionCopied: rights.retention !== undefined,
   };
 }
 
@@ -78,8 +81,13 @@ export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
   ].join("\n");
 }
 
-function historyText({ retention: { bytesMax, revisionsMax } }: EtcdReport): string {
-  return `The history of etcd is not copied. New history is kept up to ${revisionsMax} revisions and ${bytesMax / 2 ** 20} MiB; \`caucus kv retention\` changes that.`;
+function historyText({ isRetentionCopied, retention }: EtcdReport): string {
+  const { ageMaxMs, bytesMax, revisionsMax } = retention;
+  const age = ageMaxMs > 0 ? `${ageMaxMs / 1_000} s, ` : "";
+  const kept = `The history of etcd is not copied. New history is kept up to ${age}${revisionsMax} revisions and ${bytesMax / 2 ** 20} MiB`;
+  return isRetentionCopied
+    ? `${kept}, as etcd's --auto-compaction-retention asks; \`caucus kv retention\` changes that.`
+    : `${kept}; \`caucus kv retention\` changes that. Use it if etcd has --auto-compaction-retention, which the import has not seen.`;
 }
 
 function guardText({ certificates, hasAuth }: EtcdReport): string {

@@ -7,13 +7,13 @@ import {
   isObject,
   jsonOf,
   print,
-  readSmallFile,
+  warn,
 } from "@caucus/cli-base/internal";
 import { type NodeTransportOptions, nodeTransport } from "@caucus/client";
 import { EtcdSource } from "@caucus/etcd/source";
 import { importStore } from "@caucus/node";
 import { followStore } from "@caucus/node/internal";
-import { accessOf, type MoveFlags, moving, usage } from "../moving.ts";
+import { accessOf, type MoveFlags, moving, readPassword, usage } from "../moving.ts";
 import type { FromEtcdFlags } from "../moving-schema.ts";
 import { etcdReport, etcdReportText } from "./etcd-report.ts";
 import { Following } from "./following.ts";
@@ -42,7 +42,7 @@ export async function importFromEtcd(
     keyFile: flags.etcdKeyFile,
   });
   const { directory, target, tls, url } = access;
-  const user = await userOf(flags);
+  const user = await userOf(flags, context);
   const level = flags.holdStateLevel;
   const place = { source: url, directory };
   const imported = await moving(access, ADVICE, context, async (options, bar) => {
@@ -60,6 +60,8 @@ export async function importFromEtcd(
     });
     using operator = flags.follow ? new Following(context, bar) : undefined;
     try {
+      // This comes first, so that nobody stops the writers for a copy of doubtful data.
+      for (const warning of await source.warnings()) warn(context, warning);
       const copied = await (operator && target
         ? followStore(source, target, {
             signal,
@@ -107,15 +109,12 @@ async function textAt(url: string, tls: NodeTransportOptions): Promise<string> {
   return response?.text ?? "";
 }
 
-async function userOf({
-  etcdPassword,
-  etcdPasswordFile,
-  etcdUser: name,
-}: FromEtcdFlags): Promise<{ name: string; password: string } | undefined> {
+async function userOf(
+  { etcdPassword, etcdPasswordFile, etcdUser: name }: FromEtcdFlags,
+  context: CommandContext,
+): Promise<{ name: string; password: string } | undefined> {
   const password =
-    etcdPasswordFile === undefined
-      ? etcdPassword
-      : (await readSmallFile(etcdPasswordFile)).replace(/\r?\n$/, "");
+    etcdPasswordFile === undefined ? etcdPassword : await readPassword(etcdPasswordFile, context);
   if (name !== undefined && password !== undefined) return { name, password };
   if (name === undefined && password === undefined) return undefined;
   throw usage(

@@ -1,9 +1,11 @@
 /** What an export for etcd prints: what the snapshot has, what stays behind, and how to start etcd on it. */
+
 import { printable } from "@caucus/base";
 import { shellWord } from "@caucus/base/internal";
 import { tableText, timeText } from "@caucus/cli-base/internal";
 import type { EtcdSnapshot } from "@caucus/etcd/internal";
 import type { BackupSummary } from "@caucus/node";
+import { type LaterWrites, laterWritesText } from "../later-writes.ts";
 
 const GIB: number = 2 ** 30;
 /** etcd's defaults. */
@@ -24,17 +26,26 @@ export interface SnapshotReport {
   readonly roles: number;
   readonly bytes: number;
   readonly hasAuth: boolean;
+  /** Whether a running cluster was exported, which was then asked for later writes. */
+  readonly isOfCluster: boolean;
+  /** Undefined if there were none. */
+  readonly laterWrites: LaterWrites | undefined;
+  /** Gives the new members other ids than those of any earlier etcd, so that they refuse its members. */
+  readonly clusterToken: string;
   readonly leftBehind: readonly string[];
+  /** Who can do less in etcd, each with the remedy. */
+  readonly lockouts: readonly string[];
   readonly warnings: readonly string[];
   /** What etcd needs for this data, and to keep strangers out. */
   readonly etcdFlags: readonly string[];
 }
 
 export function snapshotReport(
-  { counts, leftBehind, revision, rights, wasSecured }: EtcdSnapshot,
+  { counts, leftBehind, retention, revision, rights, wasSecured }: EtcdSnapshot,
   backup: BackupSummary,
-  { bytes, hasAuth }: Pick<SnapshotReport, "bytes" | "hasAuth">,
+  made: Pick<SnapshotReport, "bytes" | "hasAuth" | "isOfCluster" | "laterWrites">,
 ): SnapshotReport {
+  const { bytes, hasAuth } = made;
   const quotaBytes = Math.ceil((GROWTH * bytes) / GIB) * GIB;
   const requestBytes = counts.largestRowBytes + REQUEST_ROOM_BYTES;
   const isGuarded = hasAuth || wasSecured;
@@ -46,43 +57,61 @@ export function snapshotReport(
     leases: counts.leases,
     users: rights.users.length,
     roles: rights.roles.length,
-    bytes,
-    hasAuth,
+    ...made,
+    clusterToken: `caucus-${revision}`,
+    lockouts: hasAuth ? rights.lockouts : [],
     leftBehind: [...leftBehind.lines(), "the history, and the keys that spread by gossip"],
     warnings: [
       ...(backup.isLocal ? ["the backup is of one node, and may lack the last writes"] : []),
       ...(hasAuth ? WITH_AUTH : [WITHOUT_AUTH]),
       ...(isGuarded ? [OF_MEMBERS] : []),
+      ...(retention.bytesMax > 0 ? [OF_HISTORY] : []),
     ],
     etcdFlags: [
       quotaBytes > QUOTA_BYTES && `--quota-backend-bytes ${quotaBytes}`,
       requestBytes > REQUEST_BYTES && `--max-request-bytes ${requestBytes}`,
       isGuarded && "--cert-file SERVER.crt --key-file SERVER.key",
-      isGuarded && !hasAuth && "--client-cert-auth --trusted-ca-file CLIENT-CA.crt",
+      isGuarded &&
+        (!hasAuth || rights.needsCertificates) &&
+        "--client-cert-auth --trusted-ca-file CLIENT-CA.crt",
+      compactionFlags(retention),
     ].filter((flag) => flag !== false),
   };
 }
 
+/** etcd takes one limit, so the age counts if there is one. */
+function compactionFlags({ ageMaxMs, revisionsMax }: EtcdSnapshot["retention"]): string | false {
+  const [mode, kept] =
+    ageMaxMs > 0 ? ["periodic", `${Math.ceil(ageMaxMs / 1_000)}s`] : ["revision", revisionsMax];
+  return kept !== 0 && `--auto-compaction-mode ${mode} --auto-compaction-retention ${kept}`;
+}
+
 const WITH_AUTH = [
   "with --client-cert-auth, etcd takes a certificate for the user with its common name, also for root",
+  "clients that only --etcd-certificate-role or --etcd-anonymous-role lets in have no user in etcd. For them, export with --without-auth",
   "a lease has no owner in etcd, and some versions let anybody use leases, compact, and list the members",
 ];
 const WITHOUT_AUTH =
   "AUTHENTICATION IS OFF in the snapshot. Whoever reaches etcd can read and change everything, so --client-cert-auth with --trusted-ca-file, or a firewall, must guard it";
+const OF_HISTORY =
+  "etcd can't limit the bytes of its history, and stops taking writes at --quota-backend-bytes. Lower --auto-compaction-retention if its database grows near that";
 const OF_MEMBERS =
   "the members' options are not exported. If they demand, revoke or restrict certificates, give etcd --client-cert-auth, --client-crl-file or --client-cert-allowed-hostname. Guard its peers with --peer-client-cert-auth";
 
 /** Without a file, it was a dry run. */
 export function snapshotReportText(report: SnapshotReport, file: string | undefined): string {
-  const { completeUntilMs: untilMs, etcdFlags } = report;
+  const { completeUntilMs: untilMs, etcdFlags, laterWrites } = report;
   const member = "--name NAME --data-dir EMPTY";
-  const peers = "--initial-advertise-peer-urls PEER-URL --initial-cluster NAME=PEER-URL";
+  const peers = `--initial-advertise-peer-urls PEER-URL --initial-cluster NAME=PEER-URL --initial-cluster-token ${report.clusterToken}`;
+  // On a directory that was not restored, etcd then exits, and does not serve an empty store.
   const urls =
-    "--listen-peer-urls PEER-URL --listen-client-urls CLIENT-URL --advertise-client-urls CLIENT-URL";
+    "--initial-cluster-state existing --listen-peer-urls PEER-LISTEN-URL --listen-client-urls CLIENT-LISTEN-URL --advertise-client-urls CLIENT-URL";
+  const meanwhile = laterWrites ? laterWritesText(laterWrites) : "not written to";
   return [
     tableText([
       ["revision", `${report.sourceRevision}; etcd continues from ${report.revision}`],
       ["writes", untilMs === 0 ? "of unknown age" : `those before ${timeText(untilMs)}`],
+      ...(report.isOfCluster ? [["meanwhile", meanwhile]] : []),
       ["keys", String(report.keys)],
       ["leases", String(report.leases)],
       ["roles", String(report.roles)],
@@ -91,19 +120,25 @@ export function snapshotReportText(report: SnapshotReport, file: string | undefi
       ["bytes", String(report.bytes)],
     ]),
     ...report.leftBehind.map((what) => `Not copied: ${what}.`),
+    ...report.lockouts.map((who) => `LOCKS OUT ${who}.`),
     ...report.warnings.map((what) => `Note: ${what}.`),
     "",
-    file === undefined
-      ? "Nothing was written. The next commands would be:"
-      : "Stop Caucus, and run these commands for each member of etcd:",
+    file === undefined ? "Nothing was written. The next commands would be:" : nextStep(report),
     `  etcdutl snapshot restore ${printable(shellWord(file ?? "FILE"))} ${member} ${peers}`,
     `  etcd ${[member, urls, ...etcdFlags].join(" ")}`,
     "--initial-cluster lists all members, with commas. In etcd 3.4, write etcdctl for etcdutl.",
+    "PEER-LISTEN-URL and CLIENT-LISTEN-URL are those URLs with an IP address, such as 0.0.0.0, in place of a host name.",
     ...(etcdFlags.some((flag) => flag.includes(".crt"))
       ? [
-          "CLIENT-URL must begin with https://, or the certificates guard nothing.",
+          "Both client URLs must begin with https://, or the certificates guard nothing.",
           "SERVER.crt is the members' --tls-cert-file. Without one, make a certificate, and give its CA to the clients.",
         ]
       : []),
   ].join("\n");
+}
+
+function nextStep({ laterWrites }: SnapshotReport): string {
+  return laterWrites === undefined
+    ? "Stop Caucus, and run these commands for each member of etcd:"
+    : "Caucus was WRITTEN TO meanwhile, and this file lacks those writes. That will do for a copy. To move, stop the programs that write, and export again with --require-quiet-ms.\nThese commands start etcd on the file as it is:";
 }

@@ -1,4 +1,5 @@
 /** `caucus export --etcd-snapshot FILE`: turns a backup into a snapshot of etcd, without a database. */
+
 import { createHash } from "node:crypto";
 import { createReadStream, lstatSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
@@ -14,7 +15,6 @@ import {
   keysText,
   type ProgressBar,
   print,
-  readSmallFile,
   systemCode,
   withProgress,
 } from "@caucus/cli-base/internal";
@@ -22,7 +22,8 @@ import { interruptible, withLeastMemory } from "@caucus/cli-base/internal/proces
 import { EtcdSnapshot, spool } from "@caucus/etcd/internal";
 import { readBackup } from "@caucus/node";
 import { isNeededToExport, modRevisionOf, saveWhole } from "@caucus/node/internal";
-import { usage } from "../moving.ts";
+import { type LaterWrites, notQuiet } from "../later-writes.ts";
+import { readPassword, usage } from "../moving.ts";
 import { RowSorter, Run } from "./rows-on-disk.ts";
 import { type SnapshotReport, snapshotReport, snapshotReportText } from "./snapshot-report.ts";
 
@@ -36,11 +37,20 @@ const LOCKED_OUT =
 export interface SnapshotFlags {
   readonly dryRun: boolean;
   readonly json: boolean;
+  readonly requireQuietMs: number | undefined;
   readonly rootPasswordFile: string | undefined;
   readonly withoutAuth: boolean;
 }
 
-interface Job {
+export interface SnapshotSource {
+  backupOf(signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** Undefined if the backup is a file. */
+  readonly laterWrites:
+    | ((revision: number, signal: AbortSignal) => Promise<LaterWrites | undefined>)
+    | undefined;
+}
+
+interface Job extends Pick<SnapshotSource, "laterWrites"> {
   readonly path: string;
   readonly flags: SnapshotFlags;
   readonly rootPassword: string | undefined;
@@ -52,17 +62,18 @@ interface Job {
 
 export async function exportEtcdFile(
   given: string,
-  backupOf: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
+  { backupOf, laterWrites }: SnapshotSource,
   flags: SnapshotFlags,
   context: CommandContext,
 ): Promise<void> {
   if (given === "-") throw usage('--etcd-snapshot must name a file, not "-"');
   const path = resolve(given);
-  const rootPassword = await passwordIn(flags.rootPasswordFile);
+  const rootPassword = await passwordIn(flags.rootPasswordFile, context);
   const bar = createProgressBar({ sink: context.stderr });
   const run = async (signal: AbortSignal): Promise<SnapshotReport> => {
     refuseExisting(path);
-    const job = { path, flags, rootPassword, backup: backupOf(signal), context, bar, signal };
+    const backup = backupOf(signal);
+    const job = { path, flags, rootPassword, backup, laterWrites, context, bar, signal };
     const scratch = await spool(Readable.from([]), dirname(path));
     try {
       return await convert(job, scratch.fd);
@@ -106,15 +117,18 @@ async function convert(job: Job, scratch: number): Promise<SnapshotReport> {
   const pages = snapshot.pages(keys.sorted(), hasAuth);
   const onBatch = (): void =>
     bar.update(snapshot.counts.keys, backup.keys, `converted ${keysText(snapshot.counts.keys)}`);
-  const bytes = flags.dryRun
-    ? await writePages(pages, undefined, job.signal, onBatch)
-    : await saveWhole(job.path, async (target, part) => {
-        const written = await writePages(pages, target, job.signal, onBatch);
-        await appendHash(target, part, written, job);
-        refuseExisting(job.path);
-        return written;
-      });
-  return snapshotReport(snapshot, backup, { bytes: bytes + HASH_BYTES, hasAuth });
+  const write = async (target?: FileHandle, part = ""): Promise<SnapshotReport> => {
+    const bytes = await writePages(pages, target, job.signal, onBatch);
+    if (target !== undefined) await appendHash(target, part, bytes, job);
+    const laterWrites = await job.laterWrites?.(backup.revision, job.signal);
+    if (laterWrites !== undefined && target !== undefined && flags.requireQuietMs !== undefined)
+      throw notQuiet(laterWrites, "Nothing was saved");
+    refuseExisting(job.path);
+    const isOfCluster = job.laterWrites !== undefined;
+    const made = { bytes: bytes + HASH_BYTES, hasAuth, isOfCluster, laterWrites };
+    return snapshotReport(snapshot, backup, made);
+  };
+  return flags.dryRun ? await write() : await saveWhole(job.path, write);
 }
 
 /** Returns their size. Until its first pages follow at the end, no etcd takes the file. */
@@ -163,9 +177,12 @@ function refuseExisting(path: string): void {
     throw usage(printable(`${path} exists already, and an export replaces no file`));
 }
 
-async function passwordIn(file: string | undefined): Promise<string | undefined> {
+async function passwordIn(
+  file: string | undefined,
+  context: CommandContext,
+): Promise<string | undefined> {
   if (file === undefined) return undefined;
-  const password = (await readSmallFile(file)).replace(/\r?\n$/, "");
+  const password = await readPassword(file, context);
   if (/^[^\r\n]+$/.test(password) && Buffer.byteLength(password) <= PASSWORD_BYTES_MAX)
     return password;
   throw usage(`--root-password-file must have one line of 1 to ${PASSWORD_BYTES_MAX} bytes`);

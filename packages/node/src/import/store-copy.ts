@@ -11,6 +11,7 @@ import {
   KNOWN_STATE_LEVEL,
   LEASE_TTL_MIN_MS,
   PendingState,
+  type RetentionPolicy,
 } from "@caucus/kv";
 import { importCommand } from "@caucus/kv/internal";
 import { type RegistryCommand, readRegistryHead } from "@caucus/kv/registry";
@@ -29,6 +30,8 @@ export interface SourceRights {
   readonly records: readonly AuthRecord[];
   /** Whether the source may keep clients out. The directory then starts only with a secret. */
   readonly isGuarded?: boolean;
+  /** @internal How much history the source keeps, if it is known to compact by itself. */
+  readonly retention?: RetentionPolicy | undefined;
 }
 
 /** What a store has besides its keys. */
@@ -58,7 +61,7 @@ export async function readRest(
   problems: Problems,
   level: number = KNOWN_STATE_LEVEL,
 ): Promise<Rest> {
-  const { isGuarded = false, records = [] } = (await source.rights?.()) ?? {};
+  const { isGuarded = false, records = [], retention } = (await source.rights?.()) ?? {};
   const ids = [...new Set([...held.keys(), ...(await source.leases())])].filter((id) => id !== 0n);
   const ttlsMs = await source.ttlsMs(ids);
   // A holder may renew at any moment, and counts on the full time from then on. A lease that has
@@ -72,7 +75,8 @@ export async function readRest(
     const name = (): string => `the lease ${BigInt.asIntN(64, one.lease).toString(16)}`;
     problems.add(ImportedState.leaseProblem(one, keys, bytes), name);
   }
-  const rest = { level, isGuarded, records, leases, registrations: source.registrations ?? [] };
+  const registrations = source.registrations ?? [];
+  const rest = { level, isGuarded, records, retention, leases, registrations };
   const draft = new PendingState({ get: () => undefined, scan: () => [] });
   const imported = new ImportedState();
   imported.level = level;
@@ -84,9 +88,15 @@ export async function readRest(
 
 function putRest(
   state: PendingState,
-  { records, registrations }: Pick<Rest, "records" | "registrations">,
+  rest: Pick<Rest, "records" | "registrations"> & Partial<Rest>,
   problems: Problems,
 ): void {
+  const { records, registrations, retention } = rest;
+  if (retention !== undefined)
+    problems.add(
+      importCommand(state, { kind: "set-retention", ...retention }),
+      () => "the retention",
+    );
   for (const command of registrations) {
     const node = "node" in command ? command.node : command.definition.name;
     problems.add(importCommand(state, command), () => `the node ${printable(node)}`);

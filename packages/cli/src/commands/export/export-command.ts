@@ -9,13 +9,15 @@ import {
   isDiskFull,
   keysText,
   systemCode,
+  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { bytesWithProgress } from "@caucus/cli-base/internal/process";
-import { lineOf } from "@caucus/migrate/internal";
+import { ConsulEntries, lineOf, notQuiet } from "@caucus/migrate/internal";
 import { resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { BACKUP_OPTION, withKeySource } from "../undo/backup-option.ts";
 import { type KeySource, lastingOf, type Selection } from "../undo/key-source.ts";
+import { laterWritesOf } from "./later-writes.ts";
 
 const OF_SNAPSHOT = { settableBy: "flag", requires: ["etcdSnapshot"] } as const;
 
@@ -52,6 +54,21 @@ export const EXPORT_COMMAND: CliCommand = defineCommand({
       excludes: ["prefix", "revision"],
       doc: "Writes a snapshot for etcdutl snapshot restore to this file, which must not exist. Its folder needs room for the snapshot, and for the uncompressed backup.",
     },
+    forConsul: {
+      type: "flag",
+      settableBy: "flag",
+      excludes: ["etcdSnapshot"],
+      doc: "Prints the keys as one JSON array, for consul kv import.",
+    },
+    requireQuietMs: {
+      type: "integer",
+      min: 0,
+      max: 600_000,
+      settableBy: "flag",
+      excludes: ["backup", "revision"],
+      defaultText: "later writes don't make the export fail",
+      doc: "Demands that nobody writes until the export ends, nor for this long after it begins. Otherwise the command exits with 11, and leaves no whole file. Use it for the last export before a move.",
+    },
     dryRun: {
       ...OF_SNAPSHOT,
       type: "flag",
@@ -80,6 +97,9 @@ export const EXPORT_COMMAND: CliCommand = defineCommand({
     },
   },
   async run(flags, context) {
+    const { requireQuietMs } = flags;
+    const client = clientOf(flags);
+    const laterWrites = laterWritesOf(client, flags.prefix ?? "", requireQuietMs);
     if (flags.etcdSnapshot !== undefined) {
       // Both load the code of a node, which printing keys does not need.
       const { downloadBackup } = await import("../backup/backup-commands.ts");
@@ -88,34 +108,49 @@ export const EXPORT_COMMAND: CliCommand = defineCommand({
         flags.backup === undefined
           ? downloadBackup(flags, { signal }, context, "read")
           : bytesWithProgress(flags.backup, context, signal);
-      await exportEtcdFile(flags.etcdSnapshot, backupOf, flags, context);
+      const source = {
+        backupOf,
+        laterWrites: flags.backup === undefined ? laterWrites : undefined,
+      };
+      await exportEtcdFile(flags.etcdSnapshot, source, flags, context);
       return "ok";
     }
     const selection = { prefix: flags.prefix ?? "" };
-    const options = { backup: flags.backup, client: clientOf(flags), selections: [selection] };
+    const options = { backup: flags.backup, client, selections: [selection] };
     await withKeySource(options, context, async (source) => {
-      const revision = await resolveRevision(flags.revision, source, context);
-      await exportKeys(source, selection, revision ?? (await source.latest(selection)), context);
+      const revision =
+        (await resolveRevision(flags.revision, source, context)) ??
+        (await source.latest(selection));
+      const ofConsul = flags.forConsul ? new ConsulEntries() : undefined;
+      const summary = await exportKeys(source, selection, revision, context, ofConsul);
+      const writes = requireQuietMs === undefined ? undefined : await laterWrites(revision);
+      if (writes !== undefined) throw notQuiet(writes, "The export lacks those writes");
+      if (ofConsul !== undefined) await writeWhole(context.stdout, ofConsul.end);
+      for (const warning of ofConsul?.warnings ?? []) warn(context, warning);
+      context.stderr.write(summary);
     });
     return "ok";
   },
 });
 
+/** Returns the line that sums it up. */
 async function exportKeys(
   source: KeySource,
   selection: Selection,
   revision: number,
   { stderr, stdout }: CommandContext,
-): Promise<void> {
+  ofConsul: ConsulEntries | undefined,
+): Promise<string> {
   const counts = { exported: 0, leased: 0 };
   const lasts = lastingOf(source);
   const bar = createProgressBar({ sink: stderr });
   try {
     for await (const entries of source.pages(selection, revision)) {
       const lines: string[] = [];
-      for (const entry of entries) if (await lasts(entry)) lines.push(lineOf(entry));
+      for (const entry of entries)
+        if (await lasts(entry)) lines.push(ofConsul?.textOf(entry) ?? lineOf(entry));
       await writeWhole(stdout, lines.join(""));
-      counts.exported += lines.length;
+      counts.exported += lines.filter(Boolean).length;
       counts.leased += entries.length - lines.length;
       // On a terminal, the keys themselves show that it goes on.
       if (stdout.isTTY !== true)
@@ -125,7 +160,7 @@ async function exportKeys(
     bar.end();
   }
   const leftOut = counts.leased === 0 ? "" : `; left out ${keysText(counts.leased)} with a lease`;
-  stderr.write(`exported ${keysText(counts.exported)} at revision ${revision}${leftOut}\n`);
+  return `exported ${keysText(counts.exported)} at revision ${revision}${leftOut}\n`;
 }
 
 /** When a disk fills up, Node.js reports no error for the write that is cut, only for the next one. */

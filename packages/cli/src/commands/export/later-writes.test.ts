@@ -1,0 +1,17 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startCluster } from "../../index.ts";
+import { laterWritesOf } from "./later-writes.ts";
+
+test("E18: the end of a lease is no write, but a deletion is", async () => {
+  await using cluster = await startCluster({ size: 1, storage: "memory" });
+  const { client } = cluster;
+  const lease = await client.lease({ ttlMs: 60_000 });
+  await client.write("kept", "1");
+  const { revision } = await client.write("brief", "1", { lease });
+  await lease.revoke();
+  const laterWrites = laterWritesOf(client, "");
+  assert.equal(await laterWrites(revision), undefined);
+  await client.delete("kept");
+  assert.deepEqual((await laterWrites(revision))?.keys, ["kept"]);
+});

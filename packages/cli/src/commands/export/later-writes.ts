@@ -1,0 +1,43 @@
+/** Finds out whether a running cluster has been written to since the revision of an export. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { CaucusError } from "@caucus/base";
+import type { Client } from "@caucus/client";
+import type { LaterWrites } from "@caucus/migrate/internal";
+
+/** So many keys and users are named, and so many revisions are searched for them. */
+const NAMED_MAX = 5;
+const WRITES_MAX = 1_000;
+
+/**
+ * Returns a function that looks for writes under the prefix, but not before `quietMs` have passed since this call.
+ * The end of a lease is no write, because it ends in the copy too.
+ */
+export function laterWritesOf(
+  client: Client,
+  prefix: string,
+  quietMs = 0,
+): (revision: number, signal?: AbortSignal) => Promise<LaterWrites | undefined> {
+  const endMs = performance.now() + quietMs;
+  return async (revision, signal) => {
+    await sleep(Math.max(0, endMs - performance.now()), undefined, { signal });
+    const [keys, users] = [new Set<string>(), new Set<string>()];
+    let latestRevision: number | undefined;
+    try {
+      latestRevision = (await client.retention()).revision ?? revision;
+      if (latestRevision <= revision) return undefined;
+      let writes = 0;
+      const span = { from: revision + 1, until: latestRevision };
+      for await (const { changes, user } of client.changes(prefix, span)) {
+        const written = changes.filter(({ type }) => type === "put" || type === "delete");
+        if (written.length === 0) continue;
+        for (const { key } of written) if (keys.size < NAMED_MAX) keys.add(key);
+        if (user !== undefined && users.size < NAMED_MAX) users.add(user);
+        if (++writes === WRITES_MAX) break;
+      }
+      return writes === 0 ? undefined : { latestRevision, keys: [...keys], users: [...users] };
+    } catch (thrown) {
+      const doubt = CaucusError.from(thrown).message;
+      return { latestRevision, keys: [...keys], users: [...users], doubt };
+    }
+  };
+}

@@ -1,0 +1,37 @@
+/** Writes keys as `consul kv export` does, for `consul kv import`. */
+import { terminalText } from "@caucus/base/internal";
+import type { ListEntry } from "@caucus/client";
+
+/** The default of Consul's `kv_max_value_size`. */
+const VALUE_BYTES_MAX: number = 512 * 1_024;
+
+export class ConsulEntries {
+  readonly counts = { written: 0, binary: 0, large: 0 };
+
+  /** The text of the next element. Empty for a key that Consul can't have. */
+  textOf({ encoding, flags = "0", key, keyEncoding, value }: ListEntry): string {
+    // Consul takes the key from the path of a URL.
+    if (keyEncoding === "base64" || key.startsWith("/")) {
+      this.counts.binary++;
+      return "";
+    }
+    const bytes = Buffer.from(value, encoding === "base64" ? "base64" : "utf-8");
+    if (bytes.length > VALUE_BYTES_MAX) this.counts.large++;
+    const fields = `"key":${terminalText(JSON.stringify(key))},"flags":${flags},"value":"${bytes.toString("base64")}"`;
+    return `${this.counts.written++ === 0 ? "[" : ","}\n{${fields}}`;
+  }
+
+  /** Until this is written, no program takes the file for a whole one. */
+  get end(): string {
+    return this.counts.written === 0 ? "[]\n" : "\n]\n";
+  }
+
+  get warnings(): readonly string[] {
+    const { binary, large } = this.counts;
+    return [
+      binary > 0 && `keys that are not UTF-8, or begin with a slash, are left out (${binary})`,
+      large > 0 &&
+        `consul kv import stops at values above 512 KiB (${large}), unless you raise kv_max_value_size first`,
+    ].filter((warning) => warning !== false);
+  }
+}
