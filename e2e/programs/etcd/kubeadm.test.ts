@@ -105,7 +105,7 @@ async function moveThere(plane: Machine, others: readonly Machine[], step: () =>
 async function moveBack(plane: Machine, members: readonly CaucusProcess[]): Promise<void> {
   const step = stepsOf("Go back to etcd");
   const [stopApiServer, exporting] = [step(), step()];
-  await assert.rejects(plane.run(exporting), /WRITTEN TO.* by user:kube-apiserver-etcd-client/);
+  await assert.rejects(plane.run(exporting), /WRITTEN TO.*Nothing was saved/);
   const before = await plane.run(OBJECTS);
   await plane.run(stopApiServer);
   await plane.syncPods();
@@ -147,7 +147,7 @@ test(
     await assert.rejects(plane.run(`${ETCDCTL} put other 1`), /permission denied/);
     await assertRenews(plane);
     const renewed = certificate();
-    await plane.run(`${stepsOf("Back up")()} caucus backup verify /root/kubernetes.backup`);
+    await plane.run(`${stepsOf("Back up")()} caucus backup verify kubernetes.backup`);
 
     await moveBack(plane, members);
     await assertCompacts(plane, "on-etcd");

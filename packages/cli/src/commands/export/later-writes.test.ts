@@ -14,4 +14,8 @@ test("E18: the end of a lease is no write, but a deletion is", async () => {
   assert.equal(await laterWrites(revision), undefined);
   await client.delete("kept");
   assert.deepEqual((await laterWrites(revision))?.keys, ["kept"]);
+
+  await client.compact((await client.write("first", "1")).revision);
+  await client.write("last", "1");
+  assert.equal((await laterWrites(revision))?.keys.at(-1), "last");
 });

@@ -20,24 +20,36 @@ export function laterWritesOf(
   const endMs = performance.now() + quietMs;
   return async (revision, signal) => {
     await sleep(Math.max(0, endMs - performance.now()), undefined, { signal });
-    const [keys, users] = [new Set<string>(), new Set<string>()];
     let latestRevision: number | undefined;
     try {
       latestRevision = (await client.retention()).revision ?? revision;
-      if (latestRevision <= revision) return undefined;
-      let writes = 0;
-      const span = { from: revision + 1, until: latestRevision };
-      for await (const { changes, user } of client.changes(prefix, span)) {
-        const written = changes.filter(({ type }) => type === "put" || type === "delete");
-        if (written.length === 0) continue;
-        for (const { key } of written) if (keys.size < NAMED_MAX) keys.add(key);
-        if (user !== undefined && users.size < NAMED_MAX) users.add(user);
-        if (++writes === WRITES_MAX) break;
-      }
-      return writes === 0 ? undefined : { latestRevision, keys: [...keys], users: [...users] };
+      return await writesIn(client, prefix, revision + 1, latestRevision);
     } catch (thrown) {
-      const doubt = CaucusError.from(thrown).message;
-      return { latestRevision, keys: [...keys], users: [...users], doubt };
+      const { message: doubt, oldestRevision } = CaucusError.from(thrown);
+      const unknown = { latestRevision, keys: [], users: [], doubt };
+      if (oldestRevision === undefined || latestRevision === undefined) return unknown;
+      // What a compaction has left may still name the writer.
+      const left = writesIn(client, prefix, oldestRevision, latestRevision);
+      return (await left.catch(() => undefined)) ?? unknown;
     }
   };
+}
+
+async function writesIn(
+  client: Client,
+  prefix: string,
+  from: number,
+  until: number,
+): Promise<LaterWrites | undefined> {
+  if (from > until) return undefined;
+  const [keys, users] = [new Set<string>(), new Set<string>()];
+  let writes = 0;
+  for await (const { changes, user } of client.changes(prefix, { from, until })) {
+    const written = changes.filter(({ type }) => type === "put" || type === "delete");
+    if (written.length === 0) continue;
+    for (const { key } of written) if (keys.size < NAMED_MAX) keys.add(key);
+    if (user !== undefined && users.size < NAMED_MAX) users.add(user);
+    if (++writes === WRITES_MAX) break;
+  }
+  return writes === 0 ? undefined : { latestRevision: until, keys: [...keys], users: [...users] };
 }
