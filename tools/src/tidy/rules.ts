@@ -1,6 +1,7 @@
 import { ancestors } from "./ancestors.ts";
 import { dependencyArrows } from "./arrows.ts";
 import { bannedWords } from "./banned-words.ts";
+import { contents } from "./contents.ts";
 import { deadFiles } from "./dead-files.ts";
 import { descriptions } from "./descriptions.ts";
 import { docPaths } from "./doc-paths.ts";
@@ -19,6 +20,7 @@ export const RULES: readonly (readonly [name: string, rule: Rule])[] = [
   ["arrows", dependencyArrows],
   ["layers", layers],
   ["banned-words", bannedWords],
+  ["contents", contents],
   ["dead-files", deadFiles],
   ["descriptions", descriptions],
   ["doc-paths", docPaths],
