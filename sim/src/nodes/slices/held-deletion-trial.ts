@@ -3,7 +3,7 @@
  * has certainly not waited for it, whatever the network and the disks take.
  */
 import { CaucusError } from "@caucus/base";
-import { type Command, type KeyRange, prefixEnd, readLease, STATE_LEVEL } from "@caucus/kv";
+import { type Command, claimKey, type KeyRange, readLease, STATE_LEVEL } from "@caucus/kv";
 import { openDeletion } from "@caucus/kv/internal";
 import type { WriteOptions, WriteResult } from "@caucus/node";
 import type { Dice } from "../../kernel/dice.ts";
@@ -23,14 +23,15 @@ import {
 } from "./range-reads.ts";
 import type { RangeRequests } from "./range-requests.ts";
 
+/** The first has a key in the range and the second has none, and they expire together. The others claim the lock. */
+const [LOSING, OTHER, HOLDER, WAITER] = [6_000_001n, 6_000_002n, 6_000_003n, 6_000_004n];
+const LOCK = keyBytes("tl");
 const PREFIX = "t/";
 const SECOND_PREFIX = "s/";
-const RANGE: KeyRange = { from: keyBytes(PREFIX), to: prefixEnd(keyBytes(PREFIX)) };
+/** Of the two claims, it has only the holder's. */
+const RANGE: KeyRange = { from: keyBytes(PREFIX), to: claimKey(LOCK, WAITER) };
 const LAST_KEY = keyBytes("t/z");
-const LOCK = keyBytes("t/l");
 const OUTSIDE: KeyRange = { from: keyBytes("u"), to: keyBytes("v") };
-/** The first has a key in the range and the second has none, and they expire together. The third holds the lock. */
-const [LOSING, OTHER, HOLDER] = [6_000_001n, 6_000_002n, 6_000_003n];
 const SHORT_TTL_MS = 2_000;
 const LONG_TTL_MS = 60_000;
 /** A request that needs no slice has this long, and one that waits for slices has the other time. */
@@ -40,6 +41,7 @@ const LOOK_MS = 50;
 
 interface Prepared {
   readonly token: number;
+  readonly nextToken: number;
   readonly disposable: bigint;
 }
 
@@ -69,17 +71,15 @@ export class HeldDeletionTrial {
     const prepared = await this.#prepare();
     if (prepared === undefined) return;
     requests.nextSliceMs = Infinity;
-    const command = this.#dice.pick<Command>([
-      { kind: "delete-range", ...RANGE },
-      treeDeletion(PREFIX),
-    ]);
-    const waiting: Promise<unknown>[] = [this.#write(command, PATIENTLY)];
+    const waiting: Promise<unknown>[] = [
+      this.#write({ kind: "delete-range", ...RANGE }, PATIENTLY),
+    ];
     const isOpen = await this.#until(AT_ONCE.timeoutMs, () =>
       this.#voters.every(({ stateImage }) => openDeletion(stateImage) !== undefined),
     );
     this.#expect("K190: Large Ranges Are Sliced", isOpen, "no deletion is open");
     if (isOpen) {
-      waiting.push(...this.#touch());
+      waiting.push(...this.#touch(prepared));
       await this.#passBy(prepared);
       await this.#loseLeader();
     }
@@ -102,23 +102,35 @@ export class HeldDeletionTrial {
     const keys = [..."abcde"].flatMap((name) => [PREFIX + name, SECOND_PREFIX + name]);
     const puts = keys.map((key) => ({ kind: "put", key: keyBytes(key), value }) as const);
     await this.#write({ kind: "batch", operations: puts });
-    await this.#write({ kind: "grant-lease", lease: HOLDER, ttlMs: LONG_TTL_MS });
+    const tokens: number[] = [];
+    for (const lease of [HOLDER, WAITER]) {
+      await this.#write({ kind: "grant-lease", lease, ttlMs: LONG_TTL_MS });
+      const claim = await this.#write({
+        kind: "acquire-lock",
+        lock: LOCK,
+        lease,
+        value,
+        mayWait: true,
+      });
+      if (!(claim instanceof Error) && claim.result.kind === "claim")
+        tokens.push(claim.result.token);
+    }
     const answers = await Promise.all([
-      this.#write({ kind: "acquire-lock", lock: LOCK, lease: HOLDER, value, mayWait: false }),
       this.#write(leased(keyBytes("t/y"), 0n, LONG_TTL_MS)),
       this.#write(leased(LAST_KEY, LOSING, SHORT_TTL_MS)),
       this.#write(leased(keyBytes("u1"), OTHER, SHORT_TTL_MS)),
     ]);
-    const [claim, grant, ...others] = answers.map((each) =>
+    const [grant, ...others] = answers.map((each) =>
       each instanceof Error ? undefined : each.result,
     );
-    if (claim?.kind !== "claim" || grant?.kind !== "lease" || others.includes(undefined))
+    const [token, nextToken] = tokens;
+    if (!token || !nextToken || grant?.kind !== "lease" || others.includes(undefined))
       return undefined;
-    return { token: claim.token, disposable: grant.lease };
+    return { token, nextToken, disposable: grant.lease };
   }
 
   /** The checker judges the answers of these requests, which come once the slices go on. */
-  #touch(): readonly Promise<unknown>[] {
+  #touch({ nextToken }: Prepared): readonly Promise<unknown>[] {
     const { reference } = this.#requests;
     const { revision } = reference.countersAt(reference.index);
     const reads = [
@@ -133,6 +145,10 @@ export class HeldDeletionTrial {
         this.#requests.read(this.#anyVoter(), read, PATIENTLY),
       ),
       this.#write({ kind: "put", key: keyBytes("t/x"), value: keyBytes("new") }, PATIENTLY),
+      this.#write(
+        { kind: "delete", key: keyBytes("u2") },
+        { ...PATIENTLY, fencing: { lock: LOCK, token: nextToken } },
+      ),
       this.#write(treeDeletion(SECOND_PREFIX), PATIENTLY),
       this.#write({ kind: "compact", revision }, PATIENTLY),
     ];
@@ -142,10 +158,11 @@ export class HeldDeletionTrial {
   async #passBy({ disposable, token }: Prepared): Promise<void> {
     const rule = "N350: Bystanders Go On";
     const watching = this.#anyVoter();
+    const open = openDeletion(watching.stateImage)?.revision ?? 1;
     let isTold = false;
     watching.enter(() => {
       const watch = watching.member.service.watch(
-        { range: OUTSIDE },
+        { range: OUTSIDE, revision: open },
         {
           tell({ kind }) {
             isTold ||= kind === "events";
@@ -156,9 +173,7 @@ export class HeldDeletionTrial {
         },
       );
     });
-    await this.#sleep(LOOK_MS);
     const put = { kind: "put", key: OUTSIDE.from, value: keyBytes("beside") } as const;
-    const open = openDeletion(watching.stateImage)?.revision ?? 1;
     const answers = await Promise.all([
       this.#write(put),
       ...[getOf(OUTSIDE.from), listOf(OUTSIDE), countOf(OUTSIDE), transactionOf(OUTSIDE)].map(

@@ -8,6 +8,24 @@ const READ = "requests/read-path";
 const PASSED = "checkPassed(state, rangeOf(each.keys), revision);";
 
 export const WAIT_MUTANTS: readonly Mutant[] = [
+  mutant(
+    "waits: a second deletion replaces the first",
+    kv("core/deletions/sliced-deletion", "earlier !== undefined", "false"),
+    // A deferral has this reason, so the guard would defer the command all the same.
+    kv("core/deletions/deletion-guard", ' || result.reason === "too-many-keys"', ""),
+  ),
+  mutant(
+    "waits: the next holder is fenced out",
+    kv("core/locks/lock-queue", "checkClaimPassed(reader, lock, first);", ""),
+  ),
+  mutant(
+    "waits: a compaction overtakes a deletion",
+    kv(
+      "core/deletions/deletion-guard",
+      "compactedRevision >= deletion",
+      "compactedRevision > deletion",
+    ),
+  ),
   mutant("waits: a read sees half a deletion", node(READ, PASSED, ";")),
   mutant("waits: every read waits", node(READ, PASSED, "checkPassed(state, ALL_KEYS, revision);")),
   mutant(
@@ -49,22 +67,30 @@ export const WAIT_MUTANTS: readonly Mutant[] = [
   mutant(
     "waits: a watch of other keys stops too",
     node(
-      "watch/tail-reader",
-      "this.#passTo(deletion.revision);",
-      "this.#passTo(deletion.revision - 1);",
+      "watch/watch-hub",
+      "state, query.range)?.revision",
+      "state, { from: new Uint8Array(0) })?.revision",
     ),
   ),
   mutant(
     "waits: a deferred write is not sent again",
-    node("requests/deferred-writes", "outcome = await write.submit(undefined);", "return outcome;"),
+    node(
+      "requests/deferred-writes",
+      "outcome = await write.submit(write.deadlineMs);",
+      "return outcome;",
+    ),
   ),
   mutant(
     "waits: a deletion that goes on is said not to be applied",
     node("requests/deferred-writes", '{ outcome: "unknown" }', '{ outcome: "not_applied" }'),
   ),
   mutant(
-    "waits: the caller is answered before the last slice",
-    node("requests/deletion-waits", " && deletionIn(state, keys)?.revision !== revision", ""),
+    "waits: the caller does not wait for its count",
+    node(
+      "requests/deferred-writes",
+      "await deletionWaits.wait(deferral, 0, resultDeadlineMs)",
+      "true",
+    ),
   ),
   mutant(
     "waits: a new leader leaves a deletion open",

@@ -22,10 +22,6 @@ const SLICES: readonly Mutant[] = [
     kv(SLICE, "history.bytes }, leases }", "history.bytes } }"),
   ),
   mutant(
-    "slices: a second deletion replaces the first",
-    kv(SLICE, "earlier !== undefined", "false"),
-  ),
-  mutant(
     "slices: a session never gets the count",
     kv(SLICE, "replaceAnswer(state, session, sequence, result);", ""),
   ),
@@ -59,14 +55,6 @@ const DEFERRALS: readonly Mutant[] = [
   mutant(
     "slices: a claim waits behind a deleted one",
     kv("core/locks/lock-commands", "counters.deletion !== undefined", "false"),
-  ),
-  mutant(
-    "slices: the next holder is fenced out",
-    kv("core/locks/lock-queue", "checkClaimPassed(reader, lock, first);", ""),
-  ),
-  mutant(
-    "slices: a compaction overtakes them",
-    kv(GUARD, "compactedRevision >= deletion", "compactedRevision > deletion"),
   ),
   mutant("slices: a quota counts deleted keys", kv(GUARD, 'result.reason !== "quota"', "true")),
   mutant("slices: short disks need no count", kv(SLICE, "if (mustCount)", "if (false)")),
