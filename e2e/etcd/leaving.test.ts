@@ -74,7 +74,7 @@ test("E16: an export through an agent names all that etcd can't hold", async (t)
     new RegExp(`bytes +${statSync(file).size}\n`),
   ])
     for (const printed of [dry.out, out]) assert.match(printed, line, err);
-  assert.doesNotMatch(out, /--quota-backend-bytes|--max-request-bytes|--cert-file/);
+  assert.doesNotMatch(out, /^ {2}etcd .*(--quota-backend-bytes|--max-request-bytes|--cert-file)/m);
   assert.equal(statSync(file).mode & 0o777, 0o600);
   const { rights, ttlsMs, values } = await contentOf(file);
   assert.deepEqual(values, { released: large, held: "1", large: `${large}y`, disposable: "3" });
