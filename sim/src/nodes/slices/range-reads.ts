@@ -1,5 +1,6 @@
 /** The ways to read keys through a node, each with what it must find. */
 import { claimRange, type KeyEntry, type KeyRange, rangeOf } from "@caucus/kv";
+import { leaseOfSession } from "@caucus/kv/internal";
 import type { ReadOptions } from "@caucus/node";
 import type { ClusterNode } from "@caucus/node/testing";
 import { keyText } from "../../kernel/state-image.ts";
@@ -103,8 +104,11 @@ export function leasesFrom(first: bigint): RangeRead {
   };
 }
 
+/** The lease of a session of Consul has the keys that the session holds. */
 function keysOfLease(records: KeyRecords, lease: bigint): readonly string[] {
-  return [...records].flatMap(([key, record]) => (record.lease === lease ? [key] : []));
+  return [...records].flatMap(([key, record]) =>
+    [record.lease, leaseOfSession(record.consul?.holder ?? "")].includes(lease) ? [key] : [],
+  );
 }
 
 function readingOf(range: KeyRange, entries: readonly KeyEntry[], revision: number): RangeReading {
