@@ -69,6 +69,8 @@ class NodesSimulation {
   readonly #rangeClients: RangeClients;
   readonly #fork: Fork;
   readonly #lasting: LastingNodes;
+  /** When all had come to rest. The trials that follow have limits of their own. */
+  #restedMs: number | undefined;
 
   constructor(request: SimulationRequest) {
     const { seed } = request;
@@ -152,7 +154,7 @@ class NodesSimulation {
       seed: this.#world.options.seed,
       violation: this.#suite.violation,
       steps: this.#scheduler.steps,
-      restMs: this.#scheduler.nowMs - healedMs,
+      restMs: (this.#restedMs ?? this.#scheduler.nowMs) - healedMs,
       restMsMax: NODES_LIVENESS_MS_MAX,
       traceHash: this.#world.trace.hash,
       counts: this.#world.counters.counts,
@@ -214,6 +216,7 @@ class NodesSimulation {
         this.#rangeClients.left() ??
         this.#watchedClusters.left();
     }
+    this.#restedMs = this.#scheduler.nowMs;
     this.#judge();
     await this.#judgeTime();
     await this.#judgeLeases();
