@@ -8,6 +8,7 @@ export const GRPC_OPERATIONS = [
   "gRPC put",
   "gRPC conditional put",
   "gRPC linearizable get",
+  "gRPC put, and deletion of its prefix",
 ] as const;
 export type GrpcOperation = (typeof GRPC_OPERATIONS)[number];
 
@@ -30,6 +31,18 @@ export function grpcCalls(
     return { path: `${service}/Put`, request: () => message(randomKey(), value) };
   if (operation === "gRPC linearizable get")
     return { path: `${service}/Range`, request: () => message(randomKey()) };
+  if (operation === "gRPC put, and deletion of its prefix") {
+    const hasKey: boolean[] = [];
+    const request = (connection: number): Buffer => {
+      const folder = `doomed-${own}-${connection}`;
+      hasKey[connection] = !hasKey[connection];
+      const only = hasKey[connection]
+        ? message(undefined, message(`${folder}/key`, value))
+        : message(undefined, undefined, message(`${folder}/`, `${folder}0`));
+      return message(undefined, only);
+    };
+    return { path: `${service}/Txn`, request };
+  }
   return {
     path: `${service}/Txn`,
     // As Kubernetes updates an object: put it if it is still at the revision known, or else get it.

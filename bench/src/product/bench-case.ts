@@ -41,6 +41,12 @@ export const SHORT_CASES: readonly BenchCase[] = [
   { operation: BATCH, connections: 4, at: "leader", valueBytes: 12 },
   { operation: WATCH, connections: 1, at: "leader", valueBytes: 100 },
   { operation: "gRPC put", connections: 1, at: "leader", valueBytes: 100 },
+  {
+    operation: "gRPC put, and deletion of its prefix",
+    connections: 64,
+    at: "all nodes",
+    valueBytes: 100,
+  },
 ];
 
 export const COUNTED_CASES: readonly BenchCase[] = SHORT_CASES.filter(
