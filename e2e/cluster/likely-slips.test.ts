@@ -32,6 +32,7 @@ test("a prefix and a permission that are spelled as the other cause a warning", 
     const { code, err } = await run(line);
     assert.match(`${code} ${err}`, /^0 caucus: warning: the \* in .* did you mean "app\/"\?/, line);
   }
+  assert.match((await run("export --prefix /app/")).err, /no key is exported for the prefix/);
   assert.equal((await run("kv get app/a")).code, 0);
   for (const line of ["kv put app/* 1", "kv changes app/* --exact", "auth role set a read=app/*"])
     assert.equal((await run(line)).err, "", line);
@@ -62,6 +63,7 @@ test("V27: an address that DNS can't serve is registered, with a warning", async
   const warning = /"10.0.0.7 172.17.0.1 " of web is not one host, so DNS/;
   assert.match((await register("web", "10.0.0.7 172.17.0.1 ")).err, warning);
   assert.match((await run("service", "show", "web")).err, warning);
+  assert.match((await register("typo", "10.0.0.256")).err, /no valid IP address/);
   assert.equal((await register("api", "grpc://10.0.0.7:9000")).err, "");
 
   const member = cluster.members.node(1);

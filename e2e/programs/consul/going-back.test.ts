@@ -9,6 +9,8 @@ import { shell } from "../example.ts";
 import { withPrograms } from "../stage.ts";
 import { startConsul } from "./consul-stage.ts";
 
+const UNCLEAN = ["/a", "a//b", "a/../c", ".", "a\nb"];
+
 test(
   "the guide's recipe takes keys and flags back to Consul, without those that sessions hold",
   withPrograms(["consul"], async (stage) => {
@@ -40,8 +42,13 @@ test(
         lines,
       );
     const { apiAddress } = cluster.members.node(1);
-    await run(apiAddress, save.replace(/15000 .* >/, `100 --endpoint ${apiAddress} >`));
+    for (const key of UNCLEAN) await cluster.caucus("kv", "put", key, "1");
+    const saving = save.replace(/15000 .* >/, `100 --endpoint ${apiAddress} >`);
+    assert.match(await run(apiAddress, `exec 2>&1; ${saving}`), /LEFT OUT \(5\).*"a\/\/b"/);
+    // A repeated export that fails leaves the good file.
+    await assert.rejects(run(apiAddress, saving.replace("--for-consul", "--no-such-flag")));
     await run(address, load);
+    for (const key of UNCLEAN) await cluster.caucus("kv", "delete", key);
     await ours.ok(`PUT session/destroy/${ID}`, "");
     assert.deepEqual(await contentOf(theirs), await contentOf(ours));
     assert.equal((await contentOf(theirs))?.length, 6);

@@ -91,7 +91,7 @@ async function moveThere(plane: Machine, others: readonly Machine[], step: () =>
   await plane.syncPods();
   const [node, role] = [step(), step()];
   const members = [plane, ...others].map((machine) => machine.start(node));
-  plane.profile.push(/export .*/.exec(role)?.[0] ?? "", "export CAUCUS_TIMEOUT_MS=60000");
+  plane.profile.push("export CAUCUS_TIMEOUT_MS=60000");
   const hasVoters = async () => (await plane.run(role)).match(/voter/g)?.length === 3;
   await eventually("three voters", hasVoters, START_MS_MAX);
   await plane.run(step());

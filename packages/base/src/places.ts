@@ -24,6 +24,10 @@ export function placeIn(text: string): Address | undefined {
 
 /** Says where an instance with this address is left out. Undefined if it is served everywhere. */
 export function whyUnserved(id: string, address: string): string | undefined {
-  if (placeIn(address) !== undefined) return undefined;
-  return `the address ${JSON.stringify(address)} of ${id} is not one host, so DNS and the list for Prometheus leave that instance out; register it with one IP address or host name`;
+  const host = placeIn(address)?.host;
+  const named = `the address ${JSON.stringify(address)} of ${id}`;
+  if (host === undefined)
+    return `${named} is not one host, so DNS and the list for Prometheus leave that instance out; register it with one IP address or host name`;
+  if (!/^[\d.]+$/.test(host) || parseIp(host) !== undefined) return undefined;
+  return `${named} is no valid IP address, so DNS serves it as a host name that nobody can resolve; register it again`;
 }

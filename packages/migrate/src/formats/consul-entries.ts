@@ -4,15 +4,18 @@ import type { ListEntry } from "@caucus/client";
 
 /** The default of Consul's `kv_max_value_size`. */
 const VALUE_BYTES_MAX: number = 512 * 1_024;
+/** Consul takes a key from the path of a URL, which it cleans. At such a key, its import stops. */
+const UNCLEAN = /^\/|\/\/|(^|\/)\.\.?(\/|$)|\p{Cc}/u;
+const NAMED_MAX = 20;
 
 export class ConsulEntries {
-  readonly counts = { written: 0, binary: 0, large: 0 };
+  readonly counts = { written: 0, leftOut: 0, large: 0 };
+  readonly #leftOut: string[] = [];
 
   /** The text of the next element. Empty for a key that Consul can't have. */
   textOf({ encoding, flags = "0", key, keyEncoding, value }: ListEntry): string {
-    // Consul takes the key from the path of a URL.
-    if (keyEncoding === "base64" || key.startsWith("/")) {
-      this.counts.binary++;
+    if (keyEncoding === "base64" || UNCLEAN.test(key)) {
+      if (this.counts.leftOut++ < NAMED_MAX) this.#leftOut.push(JSON.stringify(key));
       return "";
     }
     const bytes = Buffer.from(value, encoding === "base64" ? "base64" : "utf-8");
@@ -27,9 +30,10 @@ export class ConsulEntries {
   }
 
   get warnings(): readonly string[] {
-    const { binary, large } = this.counts;
+    const { large, leftOut } = this.counts;
     return [
-      binary > 0 && `keys that are not UTF-8, or begin with a slash, are left out (${binary})`,
+      leftOut > 0 &&
+        `keys that Consul can't hold are LEFT OUT (${leftOut}), such as ${this.#leftOut.join(", ")}. Its keys are UTF-8 without control characters, and no part of their path is empty, "." or ".."`,
       large > 0 &&
         `consul kv import stops at values above 512 KiB (${large}), unless you raise kv_max_value_size first`,
     ].filter((warning) => warning !== false);

@@ -67,7 +67,7 @@ export const EXPORT_COMMAND: CliCommand = defineCommand({
       settableBy: "flag",
       excludes: ["backup", "revision"],
       defaultText: "later writes don't make the export fail",
-      doc: "Demands that nobody writes until the export ends, nor for this long after it begins. Otherwise the command exits with 11, and leaves no whole file. Use it for the last export before a move.",
+      doc: "Demands that nobody writes a key until the export ends, nor for this long after it begins. Otherwise the command exits with 11, and leaves no whole file. Use it for the last export before a move.",
     },
     dryRun: {
       ...OF_SNAPSHOT,
@@ -159,6 +159,8 @@ async function exportKeys(
   } finally {
     bar.end();
   }
+  if (counts.exported + counts.leased === 0 && selection.prefix !== "")
+    warn({ stderr }, `no key is exported for the prefix ${JSON.stringify(selection.prefix)}`);
   const leftOut = counts.leased === 0 ? "" : `; left out ${keysText(counts.leased)} with a lease`;
   return `exported ${keysText(counts.exported)} at revision ${revision}${leftOut}\n`;
 }
