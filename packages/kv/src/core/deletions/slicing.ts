@@ -41,9 +41,10 @@ export function mayBeSliced(command: Command): boolean {
 export function allowSlicing(
   state: PendingState,
   { countedBytes, keysMax }: Slicing,
-  { copyingBytesMax }: LeaderStamps,
+  stamps: LeaderStamps,
   tag: SessionTag | undefined,
 ): AllowedSlicing | undefined {
+  const { copyingBytesMax } = stamps;
   const isLimited = copyingBytesMax !== undefined;
   const leftBytes = isLimited ? copyingBytesMax - readSpaceUse(state).spentBytes : Infinity;
   if (countedBytes !== undefined && SPACE_MARGIN * countedBytes > leftBytes) return undefined;
