@@ -41,7 +41,8 @@ export interface EventIndexLimits {
 
 /** Only the simulator changes these, so that its few keys reach the code that is meant for thousands. */
 export const THRESHOLDS: Thresholds = {
-  packedChangesMin: 2_048,
+  // Kubernetes gives a lease 1,000 events, with three changes each. Below this, their records are read only once.
+  packedChangesMin: 4_096,
   leafChangesMax: 512,
   pieceRows: 500,
   txnStepWorkMin: 16 * 1_024,
