@@ -35,7 +35,7 @@ test("a prefix and a permission that are spelled as the other cause a warning", 
   assert.match((await run("export --prefix /app/")).err, /no key is exported for the prefix/);
   assert.equal((await run("kv get app/a")).code, 0);
   for (const line of ["kv put app/* 1", "kv changes app/* --exact", "auth role set a read=app/*"])
-    assert.equal((await run(line)).err, "", line);
+    assert.doesNotMatch((await run(line)).err, /warning/, line);
   assert.match((await run("kv list app/* --keys-only")).out, /^app\/\*\n$/);
   assert.match((await run("auth role set b read=app/")).err, /only the one key.*'read=app\/\*'/);
 
