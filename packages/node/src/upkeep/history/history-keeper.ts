@@ -1,4 +1,4 @@
-import { type Command, isSwept, readCounters, STATE_LEVEL } from "@caucus/kv";
+import { type Command, isSwept, readCounters, STATE_LEVEL, type StateCounters } from "@caucus/kv";
 import { completeRevision, planCompactionOnDisks } from "@caucus/kv/internal";
 import { type MemberContext, submitAsMember } from "../member-job.ts";
 import { LockDelayClock } from "../time/lock-delay-clock.ts";
@@ -35,8 +35,9 @@ export class HistoryKeeper {
     const { rest, signal, sleep, state } = this.#parts;
     let before = Number.POSITIVE_INFINITY;
     while (!signal.aborted) {
-      const command = this.#next();
-      const { revision } = readCounters(state);
+      const counters = readCounters(state);
+      const command = this.#next(counters);
+      const { revision } = counters;
       if (command?.kind === "sweep-history") {
         const more = Math.min(SWEEPS_MAX - 1, (revision - before) / REVISIONS_PER_SWEEP);
         for (let sweep = 1; sweep <= more; sweep++) void submitAsMember(this.#parts, command);
@@ -49,15 +50,14 @@ export class HistoryKeeper {
     }
   }
 
-  #next(): Command | undefined {
+  #next({ history, level }: StateCounters): Command | undefined {
     const { disk, raft, state, time } = this.#parts;
     if (raft.driver.view().role !== "leader") return undefined;
-    const { history, level } = readCounters(state);
     if (level < STATE_LEVEL.history) return undefined;
     if (!isSwept(history)) return { kind: "sweep-history" };
     const { elapsedMs } = time.stamps();
     const planned = planCompactionOnDisks(state, elapsedMs, disk?.isHistoryTooLarge === true);
-    const revision = Math.min(planned ?? 0, completeRevision(state));
+    const revision = planned === undefined ? 0 : Math.min(planned, completeRevision(state));
     if (revision > history.compactedRevision) return { kind: "compact", revision };
     // With nothing to sweep, this entry only records the time.
     return this.#delays.needsEntry(state, elapsedMs) ? { kind: "sweep-history" } : undefined;
