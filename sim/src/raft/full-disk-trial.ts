@@ -1,4 +1,4 @@
-import type { MemberKey } from "@caucus/raft";
+import type { MemberKey, PeerProgress } from "@caucus/raft";
 import { tryDeletions } from "./deletion-trial.ts";
 import type { RaftCluster } from "./raft-machine.ts";
 import type { RaftProcess } from "./raft-process.ts";
@@ -21,6 +21,10 @@ export interface FullDiskTrial {
  */
 export function tryFullDisks({ leader, unrest, until, world }: FullDiskTrial): void {
   const { counters, machines, options, scheduler, suite } = world;
+  // A member that was mute has applied all, but its leader may not have heard from it yet.
+  const missing = (): string | undefined => unrest() ?? unheard(world, leader() as RaftProcess);
+  if (missing() !== undefined) until("all came to rest", missing);
+  if (suite.violation !== undefined) return;
   const first = leader() as RaftProcess;
   const { voters } = first.status.configuration;
   const roomy = voters.findLast((key) => key !== first.key);
@@ -55,4 +59,12 @@ export function tryFullDisks({ leader, unrest, until, world }: FullDiskTrial): v
   tryDeletions(world, leader() as RaftProcess, (hasEnded) =>
     until("a write on full disks", () => (hasEnded() ? unrest() : "it has no answer")),
   );
+}
+
+function unheard(world: RaftCluster, { driver, status }: RaftProcess): string | undefined {
+  const isAwaited = ({ key, matchIndex }: PeerProgress): boolean =>
+    world.machineOf(key)?.node !== undefined &&
+    status.configuration.voters.includes(key) &&
+    matchIndex < status.lastIndex;
+  return driver.status().peers.some(isAwaited) ? "a voter has not confirmed its log" : undefined;
 }
