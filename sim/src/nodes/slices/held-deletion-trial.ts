@@ -224,7 +224,8 @@ export class HeldDeletionTrial {
   /** Fills the disk of a follower for a while, if the others are a majority. Returns the function that empties it. */
   #fillDisk(): () => void {
     const { counters, options, scheduler } = this.#world;
-    const follower = this.#voters.findLast((process) => process !== this.#leader);
+    // It is the one that was just cut off, because the leader may not count on that one yet.
+    const follower = this.#voters.find((process) => process !== this.#leader);
     if (options.hasDiskSpace !== true || follower === undefined || this.#voters.length < 3)
       return () => {};
     const { directory } = follower.machine;
