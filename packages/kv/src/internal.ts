@@ -80,7 +80,7 @@ export {
 } from "./core/registry/validate-registry.ts";
 export { estimateDeletion, isBulkDeletion, mayEndSessions } from "./core/space/bulk-deletions.ts";
 export { isSpaceRefusal, SpaceMeter, UNMETERED_KEYS } from "./core/space/space-meter.ts";
-export { readSpaceUse } from "./core/space/space-use.ts";
+export { readSpaceUse, spendSpace } from "./core/space/space-use.ts";
 export {
   deadKeptMs,
   NEARLY_FULL_RATIO,

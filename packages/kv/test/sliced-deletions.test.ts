@@ -331,6 +331,14 @@ test("K195: under a limit of disk space, a large range is counted first, and sli
   assert.equal(causeOf(fourKeys().send(deletion("b"), limit)), "ok");
 });
 
+test("K195: deletions that follow each other under one stamp share its space", () => {
+  const sliced = new SlicingState("a/1", "a/2", "a/3", "b/1", "b/2", "b/3");
+  const counted = { copyingBytesMax: 10_000, countedBytes: 4_000 };
+  assert.equal(causeOf(sliced.send(deletion("a/"), counted)), "begun");
+  sliced.finish();
+  assert.equal(causeOf(sliced.send(deletion("b/"), counted)), "ok");
+});
+
 test("K62: from state level 14, a deletion is refused as soon as its previous values are too large", () => {
   const [early, late] = [14, 13].map((level) => {
     const secured = new SecuredState(level);

@@ -20,6 +20,8 @@ import type { SpaceMeter } from "./space/space-meter.ts";
 export interface AllowedSlicing {
   readonly keysMax: number;
   readonly mustCount: boolean;
+  /** What a deletion that begins takes of the stamped disk space; 0 without a stamp. */
+  readonly reservedBytes: number;
   readonly session: number;
   readonly sequence: number;
 }

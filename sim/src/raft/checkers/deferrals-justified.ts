@@ -52,8 +52,9 @@ function objectionTo(step: SlicedStep): string | undefined {
   if (before !== undefined || after === undefined) return undefined;
   if (!isLarge(step)) return "is sliced, but small";
   if (copyingBytesMax === undefined) return undefined;
+  // The deletion has spent its count, and as much must be left.
   const leftBytes = copyingBytesMax - readSpaceUse(sliced.state).spentBytes;
-  const fits = countedBytes !== undefined && 2 * countedBytes <= leftBytes;
+  const fits = countedBytes !== undefined && countedBytes <= leftBytes;
   return fits
     ? undefined
     : `is sliced with a count of ${countedBytes} bytes, and ${leftBytes} left`;

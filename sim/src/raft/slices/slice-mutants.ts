@@ -58,6 +58,7 @@ const DEFERRALS: readonly Mutant[] = [
   ),
   mutant("slices: a quota counts deleted keys", kv(GUARD, 'result.reason !== "quota"', "true")),
   mutant("slices: short disks need no count", kv(SLICE, "if (mustCount)", "if (false)")),
+  mutant("slices: a count is not spent", kv(SLICE, "reservedBytes > 0", "false")),
   mutant(
     "slices: a count that does not fit is ignored",
     kv("core/deletions/slicing", "SPACE_MARGIN * countedBytes > leftBytes", "false"),

@@ -14,7 +14,13 @@ import {
   PendingState,
   wrapCommand,
 } from "@caucus/kv";
-import { type Deferral, type OpenDeletion, openDeletion, type Slicing } from "@caucus/kv/internal";
+import {
+  type Deferral,
+  type OpenDeletion,
+  openDeletion,
+  type Slicing,
+  spendSpace,
+} from "@caucus/kv/internal";
 import type { Entry, LogIndex } from "@caucus/raft";
 import { keyText, type StateImage } from "../../kernel/state-image.ts";
 import { REAL_THRESHOLDS, withThresholds } from "../../kernel/thresholds.ts";
@@ -71,6 +77,12 @@ export class SlicedState {
     // Below state level 14, the entry is refused for its format.
     const atOnce = applyTo(this.#atOnce, isChanged && !isTooNew(sliced) ? plain : data);
     const after = openDeletion(this.#sliced);
+    if (before === undefined && after !== undefined && stamps.copyingBytesMax !== undefined) {
+      // K195: later entries under a stamp have that much less.
+      const spending = new PendingState(this.#atOnce);
+      spendSpace(spending, slicing?.countedBytes ?? 0);
+      this.#atOnce.write(spending.changes());
+    }
     return { index, command, slicing, stamps, before, after, sliced, atOnce };
   }
 }

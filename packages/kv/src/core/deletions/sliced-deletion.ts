@@ -24,6 +24,7 @@ import { findRows } from "../keys/find-keys.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import type { PendingState } from "../pending-state.ts";
 import { replaceAnswer } from "../sessions.ts";
+import { spendSpace } from "../space/space-use.ts";
 import { DeletionInTheWay } from "./open-deletion.ts";
 
 /** A step ends with the record that brings it to this size. Those from below state level 3 have up to 1 MiB. */
@@ -78,12 +79,13 @@ function begin(
 ): Executed {
   const { dateMs, deletion: earlier, elapsedMs, history } = counters;
   if (earlier !== undefined) throw new DeletionInTheWay(earlier, earlier.rest);
-  const { mustCount = false, sequence = 0, session = 0 } = state.slicing ?? {};
+  const { mustCount = false, reservedBytes = 0, sequence = 0, session = 0 } = state.slicing ?? {};
   const keys = { from: new Uint8Array(from), to: to && new Uint8Array(to) };
   if (mustCount) {
     const { revision } = counters;
     return { result: deferredResult({ cause: "uncounted", revision, keys }), counters };
   }
+  if (reservedBytes > 0) spendSpace(state, reservedBytes);
   const revision = counters.revision + 1;
   const events = encodeEvents({ elapsedMs, events: [] }, { dateMs, user: state.user });
   state.put(eventsKey(revision, 0), events);

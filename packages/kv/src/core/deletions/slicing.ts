@@ -49,5 +49,7 @@ export function allowSlicing(
   const leftBytes = isLimited ? copyingBytesMax - readSpaceUse(state).spentBytes : Infinity;
   if (countedBytes !== undefined && SPACE_MARGIN * countedBytes > leftBytes) return undefined;
   const mustCount = isLimited && countedBytes === undefined;
-  return { keysMax, mustCount, session: tag?.session ?? 0, sequence: tag?.sequence ?? 0 };
+  const reservedBytes = isLimited ? (countedBytes ?? 0) : 0;
+  const { sequence = 0, session = 0 } = tag ?? {};
+  return { keysMax, mustCount, reservedBytes, session, sequence };
 }

@@ -20,6 +20,10 @@ export function readSpaceUse(reader: PointReader): SpaceUse {
   return bytes ? SPACE_RECORD.decode(bytes) : { spentBytes: 0, compactingRevision: 0 };
 }
 
-export function writeSpaceUse(state: PendingState, use: SpaceUse): void {
-  state.put(SPACE_KEY, SPACE_RECORD.encode(use));
+/** Only a deletion that compacts the history names its revision. */
+export function spendSpace(state: PendingState, bytes: number, revision?: number): void {
+  const before = readSpaceUse(state);
+  const spentBytes = before.spentBytes + bytes;
+  const compactingRevision = revision ?? before.compactingRevision;
+  state.put(SPACE_KEY, SPACE_RECORD.encode({ spentBytes, compactingRevision }));
 }

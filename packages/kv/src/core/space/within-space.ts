@@ -15,7 +15,7 @@ import { compact } from "../history/compaction.ts";
 import { PendingState } from "../pending-state.ts";
 import { isBulkDeletion, mayEndSessions } from "./bulk-deletions.ts";
 import { SpaceMeter, UNMETERED_KEYS } from "./space-meter.ts";
-import { readSpaceUse, writeSpaceUse } from "./space-use.ts";
+import { readSpaceUse, spendSpace } from "./space-use.ts";
 
 export function executeWithinSpace(
   state: PendingState,
@@ -74,9 +74,6 @@ function* executeMetered(
   yield* state.takeOver(copy);
   const { counters: after, result } = step.value;
   if (after.revision === counters.revision || meter.keys <= UNMETERED_KEYS) return step.value;
-  const before = readSpaceUse(state);
-  const spentBytes = before.spentBytes + meter.bytes;
-  const compactingRevision = meter.copiesValues ? before.compactingRevision : after.revision;
-  writeSpaceUse(state, { spentBytes, compactingRevision });
+  spendSpace(state, meter.bytes, meter.copiesValues ? undefined : after.revision);
   return { result, counters: meter.copiesValues ? after : compact(after, after.revision) };
 }
