@@ -14,7 +14,6 @@ import { registerAcls } from "./acl/acl-routes.ts";
 import { sendLine } from "./calls/errors.ts";
 import { whyLeftOut } from "./calls/refusals.ts";
 import { type ConsulContext, ConsulRoutes } from "./calls/routes.ts";
-import { outlastIdleTimeout } from "./calls/waiting.ts";
 import { quoteLargeFlags } from "./keys/entries.ts";
 import { registerKeys } from "./keys/keys.ts";
 import { registerAgentReads } from "./reads/agent-reads.ts";
@@ -61,8 +60,7 @@ export function refuseAsConsul(
 
 /** Adds all routes below `PREFIX/v1` to a scope of their own. */
 export function registerConsul(app: FastifyInstance, context: ConsulContext, prefix: string): void {
-  const { connectionTimeoutMs, slices } = context.config;
-  outlastIdleTimeout(app, connectionTimeoutMs);
+  const { slices } = context.config;
   acceptAnyBodyAsJson(app, slices);
   const routes = new ConsulRoutes(app, prefix, context);
   registerAgentReads(routes, context);

@@ -54,7 +54,10 @@ export const HTTP_OPTIONS: NumberOptions<HttpLimits, keyof HttpLimits> = {
   ),
   headersTimeoutMs: timeout(10_000, "How long to wait for all headers of a request."),
   requestTimeoutMs: timeout(30_000, "How long to wait for a whole request with its body."),
-  connectionTimeoutMs: timeout(75_000, "Closes a connection after this time without traffic."),
+  connectionTimeoutMs: timeout(
+    75_000,
+    "Closes a connection after this time without traffic, unless it waits for an answer.",
+  ),
   closeGraceMs: timeout(
     3_000,
     "How long a stopping node waits for requests in progress before it closes their connections.",

@@ -22,6 +22,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { refuseUncertified } from "./auth/certificate-guard.ts";
 import type { Gate } from "./auth/gate.ts";
 import type { HealthPort } from "./connections/health-port.ts";
+import { closeUnlessAnswerIsDue } from "./connections/idle-timer.ts";
 import { guardAgainstBrowsers } from "./hooks/browser-guard.ts";
 import { nameCluster } from "./hooks/cluster-header.ts";
 import { objectionToTransfer } from "./hooks/declared/given-headers.ts";
@@ -109,6 +110,7 @@ class HttpApplicant implements Applicant {
       carriesMessages: request.ws,
     });
     if (this.context.isLasting) this.context.deadlineMs = Number.POSITIVE_INFINITY;
+    reply.raw.on("timeout", closeUnlessAnswerIsDue);
     this.#port = port;
     this.reply = reply;
     this.#done = done;

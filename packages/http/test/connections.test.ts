@@ -170,6 +170,19 @@ test("H3: a connection on which nothing moves after a request is cut off", async
   });
 });
 
+test("H3: a connection that waits for its answer is not idle, but is so afterwards", async () => {
+  await withServer({ ...QUICK, connectionTimeoutMs: 100 }, async ({ address, service }) => {
+    const { write } = service;
+    const idle = () => say(address, [GET_HEALTH.replace("Connection: close\r\n", "")]);
+    // The answer comes only after a later connection has been closed as idle.
+    service.write = (...asked) => idle().then(() => write.apply(service, asked));
+    for (const path of ["/v1/kv/a?recurse", "/api/kv/a"]) {
+      const heard = await say(address, [`DELETE ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`]);
+      assert.match(heard, /^HTTP\/1\.1 [24]0\d /, path);
+    }
+  });
+});
+
 test("H3: without gRPC the deadlines hold as well", async (t) => {
   steadyTime(t);
   const service = createFakeKvService();

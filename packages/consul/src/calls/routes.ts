@@ -21,7 +21,6 @@ import { adoptToken } from "./sent-token.ts";
 /** The settings of the node and of its HTTP port that these routes go by. */
 export type ConsulConfig = Server["config"] & {
   readonly bodyLimitBytes: number;
-  readonly connectionTimeoutMs: number;
   readonly forwardWrites: boolean;
   readonly consul: Required<ConsulOptions>;
 };

@@ -2,7 +2,6 @@
 
 import type { ReadOptions } from "@caucus/node";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
-import type { FastifyInstance, FastifyRequest } from "fastify";
 import { sightOf } from "./acl-checks.ts";
 import { WAIT_MS_MAX } from "./query.ts";
 import { readOptionsOf } from "./reading.ts";
@@ -10,25 +9,6 @@ import type { ConsulCall } from "./routes.ts";
 
 /** Longer than any wait with its random part. */
 export const BEYOND_WAIT_MS: number = 1.1 * WAIT_MS_MAX;
-
-/**
- * A connection counts as idle while its request waits, also on an agent that passes it on. A client
- * that does not read its answer gets no more time than others.
- */
-export function outlastIdleTimeout(app: FastifyInstance, idleMs: number): void {
-  const allow = ({ context, raw: { socket } }: FastifyRequest, timeoutMs: number): void => {
-    // An injected request has no connection.
-    if (socket.timeout !== undefined && context.isWaiting) socket.setTimeout(timeoutMs);
-  };
-  app.addHook("onRequest", (request, _reply, done) => {
-    allow(request, idleMs + BEYOND_WAIT_MS);
-    done();
-  });
-  app.addHook("onSend", (request, _reply, _payload, done) => {
-    allow(request, idleMs);
-    done();
-  });
-}
 
 /** Runs a read of keys or sessions, which fails once its member has had no leader for too long (H155). */
 export function whileLed<Result>(

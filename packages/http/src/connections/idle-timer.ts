@@ -1,4 +1,4 @@
-import type { Server } from "node:http";
+import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
 /** Node waits this much longer for the next request than it tells its client, in ms. */
@@ -17,4 +17,17 @@ export function keepIdleTimers(server: Server): void {
       return isSame && timedOut === undefined ? socket : replace(timeoutMs, timedOut);
     };
   });
+}
+
+/** Longer than a blocking query of Consul, and than the caller of a large deletion waits, in ms. */
+const ANSWER_MS_MAX = 660_000;
+
+/**
+ * Listens for a response's `timeout`. A client that has sent its request and waits for the answer is not idle, also
+ * on an agent that passes it on. The first byte of the answer starts the connection's timer again.
+ */
+export function closeUnlessAnswerIsDue(this: ServerResponse, socket: Socket): void {
+  if (this.headersSent || !this.req.complete) return void socket.destroy();
+  const timer = setTimeout(() => this.headersSent || socket.destroy(), ANSWER_MS_MAX).unref();
+  this.once("close", () => clearTimeout(timer));
 }
