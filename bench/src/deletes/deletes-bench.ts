@@ -28,6 +28,6 @@ export async function benchDeletes(): Promise<void> {
     });
   }
   const heads = ["leases", "keys of each, or of the range", "key B", "value B", "writes pause s"];
-  const slowest = ["slowest /livez ms", "renewal ms", "list ms"];
+  const slowest = ["slowest /livez ms", "renewal ms", "list of the range ms"];
   printTable([...heads, ...slowest, "terms, leases lost", "peak MB before, after"], rows);
 }

@@ -20,7 +20,7 @@ export interface DeletionCosts {
   readonly writesPauseMs: number;
   readonly renewalsPauseMs: number;
   readonly slowestProbeMs: number;
-  /** Of lists of the deleted range with `limit=1`. */
+  /** Of lists of the deleted range with `limit=1`. They wait for the end of a deletion in slices. */
   readonly slowestListMs: number;
   /** The highest of all nodes, before the deletion and after it. */
   readonly peakMegabytes: readonly [before: number, after: number];

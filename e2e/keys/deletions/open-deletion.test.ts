@@ -117,7 +117,14 @@ async function watchAll({ etcdOf, follower }: Scene, prefixes: readonly string[]
 async function holdsUpOnlyItsRange(scene: Scene): Promise<void> {
   const { agent, at, caucus, follower, hold, release, step } = scene;
   const [api, last] = [at(agent), keyOf("big/", KEYS - 1)];
-  const filled = await fill(follower, "big/", KEYS);
+  const etcd = at(scene.etcdOf(follower));
+  await fill(follower, "big/", KEYS);
+  await etcd.ok("POST /v3/lease/grant", { ID: 7, TTL: 600 });
+  const leased = await etcd.ok<{ header: { revision: string } }>("POST /v3/kv/put", {
+    key: btoa(last),
+    lease: 7,
+  });
+  const filled = Number(leased.header.revision);
   using stream = await watchAll(scene, ["big/", "by/"], filled);
   const blocked = api.ask(`kv/${last}?index=${filled}`);
   hold();
@@ -126,6 +133,7 @@ async function holdsUpOnlyItsRange(scene: Scene): Promise<void> {
   const put = api.ok<{ revision: number }>(`PUT /api/kv/big/new?${PATIENTLY}`, "1");
   const count = api.ok<{ count: number }>(`/api/kv?prefix=big/00&count_only=true&${PATIENTLY}`);
   const backup = caucus(`backup ${scene.pathOf("backup")} --json`);
+  const snapshot = api.ask("snapshot");
 
   await api.ok("PUT kv/by/1", "1");
   await eventually("the bystander's event", () => stream.events[1]?.length === 1);
@@ -134,8 +142,14 @@ async function holdsUpOnlyItsRange(scene: Scene): Promise<void> {
   await eventually("an event behind the request", () => stream.events[1]?.length === 2);
   assert.equal(await api.ok("kv/by/2?raw"), 2);
   assert.equal((await api.ask(`kv/${keyOf("big/", 0)}`)).status, 404);
-  assert.match(await caucus(`export --prefix big/ --revision ${filled}`), /exported 3000 keys/);
+  // An export leaves out the key with a lease.
+  assert.match(await caucus(`export --prefix big/ --revision ${filled}`), /exported 2999 keys/);
   assert.match(await caucus("doctor"), new RegExp(`deletion of revision ${revision} is under way`));
+  await etcd.ok("POST /v3/lease/timetolive", { ID: 7 });
+  await etcd.ok("POST /v3/lease/leases", {});
+  await at(follower).ok("/api/locks");
+  const local = await caucus(`backup --local ${scene.pathOf("local")}`);
+  assert.match(local, new RegExp(`with some that revision ${revision} was still deleting`));
   // These take the default timeout, so the deletion outlasts it too.
   await Promise.all([
     api.refuses(500, WAITED, `kv/${last}?stale`),
@@ -150,6 +164,7 @@ async function holdsUpOnlyItsRange(scene: Scene): Promise<void> {
   assert.equal((await put).revision, revision + 3);
   assert.equal((await count).count, 0);
   assert.equal((await blocked).status, 404);
+  assert.equal((await snapshot).status, 200);
   assert.match(await backup, /^0 .*"keys": ?[23],/s);
   assert.deepEqual(await api.ok("kv/big/?keys"), ["big/new"]);
   await eventually("the progress", () => stream.progress.some((each) => each >= revision + 1));
@@ -194,7 +209,13 @@ for (const mode of sampled(["plain", "with a secret"]))
     const agent = await cluster.addAgent("edge");
     const token = isPlain
       ? ""
-      : await cluster.token("app", "read,write,delete=*", "history:compact");
+      : await cluster.token(
+          "app",
+          "read,write,delete=*",
+          "history:compact",
+          "backup",
+          "leases:manage",
+        );
     const headers = {
       "content-type": "application/json",
       ...(token && { authorization: `Bearer ${token}` }),

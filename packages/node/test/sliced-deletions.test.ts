@@ -6,8 +6,10 @@ import { type Command, type KeyRange, listRecords, prefixEnd, readQuotas } from 
 import { openDeletion, THRESHOLDS } from "@caucus/kv/internal";
 import { openMemoryStorage } from "@caucus/storage";
 import type { WatchMessage } from "../src/api/key-watch.ts";
+import { readBackup } from "../src/backup/read-backup.ts";
 import { recoverInto } from "../src/backup/recover-cluster.ts";
 import { restoreInto } from "../src/backup/restore-backup.ts";
+import { LIST_CHANGES } from "../src/readers/history-changes.ts";
 import {
   followersOf,
   formCluster,
@@ -98,6 +100,9 @@ test("N350, N351, N355: only requests and watches that touch the range wait, and
     const absent = { kind: "delete", key: encodeUtf8("k/absent") } as const;
     assert.equal(await failure(node.service.write(absent, soon)), "timeout not_applied");
     assert.match(await failure(node.service.list(under(""), 1, soon)), /^timeout/);
+    const changes = { range: under("k/"), from: { revision, part: 0 }, until: undefined };
+    const listed = node.service.runTask(LIST_CHANGES, changes, { ...soon, range: changes.range });
+    assert.match(await failure(listed), /^timeout/);
     assert.deepEqual([all.watch.awaitsDeletion?.(), other.watch.awaitsDeletion?.()], [true, false]);
     assert.ok(all.events.every((event) => Number.parseInt(event, 10) < revision));
     assert.match(
@@ -194,6 +199,51 @@ test("N354: a lease in the range holds up no other expiry, and one that ends wit
   });
 });
 
+test("N350: leases and locks are read at once, unless the answer depends on deleted keys", async () => {
+  using slices = holdSlices();
+  await withNodes(1, async ([node]) => {
+    await fill([node]);
+    const { service } = node;
+    const [none, soon] = [new Uint8Array(0), { timeoutMs: 300 }];
+    const put = { kind: "leased-put", value: none, ttlMs: 600_000, conditions: [] } as const;
+    await service.write({ ...put, key: encodeUtf8("k/leased"), lease: 1n });
+    await service.write({ ...put, key: encodeUtf8("k/disposable"), lease: 0n });
+    for (const lock of ["a", "b", "k/lock"].map(encodeUtf8))
+      await service.write({ kind: "acquire-lock", lock, lease: 1n, value: none, mayWait: false });
+    await service.write({ kind: "grant-lease", lease: 2n, ttlMs: 600_000 });
+    const deleted = service.write(DELETION, LONG);
+    await isOpenAt([node]);
+    const keyless = { ...soon, ignoresKeys: true };
+    assert.equal((await service.getLease(1n, { from: none, limit: 0 }, keyless)).ttlMs, 600_000);
+    assert.equal((await service.listLeases(0n, 2, keyless)).leases.length, 2);
+    assert.equal((await service.listLocks(none, 2, soon)).locks.length, 2);
+    for (const waiting of [
+      () => service.getLease(1n, { from: none, limit: 0 }, soon),
+      () => service.listLeases(0n, 2, soon),
+      () => service.listLeases(0n, 3, keyless),
+      () => service.listLocks(none, 3, soon),
+    ])
+      assert.match(await failure(waiting()), /^timeout/, String(waiting));
+    slices.release();
+    await deleted;
+    assert.equal((await service.listLocks(none, 3)).locks.length, 2);
+  });
+});
+
+test("N356: a backup without a timeout waits for the end of a deletion, beyond the default one", async () => {
+  using slices = holdSlices();
+  await withNodes(1, async ([node]) => {
+    await fill([node]);
+    void failure(node.service.write(DELETION, LONG));
+    await isOpenAt([node]);
+    const opening = node.node.backups.open();
+    assert.match(await failure(node.service.get(encodeUtf8("k/21"))), /^timeout/);
+    slices.release();
+    const { keys, openDeletion } = await readBackup((await opening).bytes);
+    assert.deepEqual([keys, openDeletion], [0, undefined]);
+  });
+});
+
 test("N356: a local backup and a survivor carry the deletion, which restore and recover finish", async () => {
   using _slices = holdSlices();
   await withNodes(1, async ([node]) => {
@@ -201,11 +251,12 @@ test("N356: a local backup and a survivor carry the deletion, which restore and 
     const { service } = node;
     await service.write({ kind: "set-quota", prefix: new Uint8Array(0), keysMax: 99, bytesMax: 0 });
     void failure(service.write(DELETION, LONG));
-    await isOpenAt([node]);
+    const revision = await isOpenAt([node]);
     await service.write({ kind: "continue-deletion", keysMax: 5 });
     await put(node, "k/10", "new");
     assert.match(await failure(node.node.backups.open({ timeoutMs: 300 })), /^timeout/);
     const backup = await node.node.backups.open({ consistency: "local" });
+    assert.equal(backup.manifest.openDeletion, revision);
     const [restored, recovered] = [
       openMemoryStorage({ label: 1 }),
       openMemoryStorage({ label: 1 }),

@@ -59,7 +59,7 @@ export function leaseMethods(parts: ServiceParts): Method[] {
     unary(leaseLeases, plain(access, ...both("leases")), async (_request, { caller, options }) => {
       const leases: { ID: bigint }[] = [];
       for (let after = 0n; ; ) {
-        const page = await caller.leases.listLeases(after, PAGE, options);
+        const page = await caller.leases.listLeases(after, PAGE, { ...options, ignoresKeys: true });
         leases.push(...page.leases.map(({ lease }) => ({ ID: idOf(lease) })));
         if (!page.hasMore) return { header: member.header(page.revision), leases };
         after = page.leases.at(-1)?.lease ?? after;
@@ -108,8 +108,9 @@ async function timeToLive(
 ): Promise<{ TTL: bigint; grantedTTL: bigint; pages: Uint8Array[] }> {
   // Each page is encoded by itself, because a million keys at once would block the node.
   const pages: Uint8Array[] = [];
+  const asked = { ...options, ignoresKeys: !hasKeys };
   for (let from: Uint8Array = new Uint8Array(0); ; ) {
-    const page = await caller.leases.getLease(lease, { from, limit: hasKeys ? PAGE : 0 }, options);
+    const page = await caller.leases.getLease(lease, { from, limit: hasKeys ? PAGE : 0 }, asked);
     pages.push(encode(Lease.method.leaseTimeToLive.output, { keys: [...page.keys] }));
     if (hasKeys && page.nextKey !== undefined) from = page.nextKey;
     else return { TTL: seconds(page.remainingMs), grantedTTL: seconds(page.ttlMs), pages };

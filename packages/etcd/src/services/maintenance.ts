@@ -106,6 +106,7 @@ async function hashHistory(
   const now = await caller.keyValues.history({
     consistency: "local",
     needsAllKeys: true,
+    context,
     ...(revision && { revision }),
   });
   const span = { oldest: now.oldestRevision, latest: revision ?? now.revision };

@@ -76,7 +76,7 @@ export interface ReadOptions {
   readonly maxStaleMs?: number | undefined;
   /** @internal Only these parts of the state must be as new as the other options ask. */
   readonly dependsOn?: ((state: PointReader) => readonly string[] | undefined) | undefined;
-  /** @internal The read waits for an open deletion, as if it touched all keys. */
+  /** @internal The read waits for the end of an open deletion, for as long as the caller of that would. */
   readonly needsAllKeys?: boolean;
   /** Default 5,000, range 1 to 60,000. */
   readonly timeoutMs?: number | undefined;

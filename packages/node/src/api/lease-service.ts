@@ -23,6 +23,8 @@ export interface LeaseOptions {
   readonly timeoutMs?: number | undefined;
   /** @internal The request that this is a step of. */
   readonly context?: RequestContext | undefined;
+  /** @internal The caller uses neither keys nor their number, so it need not wait for a deletion of them. */
+  readonly ignoresKeys?: boolean;
 }
 
 export interface LeaseRenewal {

@@ -50,6 +50,8 @@ export interface BackupManifest {
   readonly index: number;
   readonly term: number;
   readonly stateLevel: number;
+  /** The revision of a large deletion that was under way. `keys` counts those that it had yet to remove too. */
+  readonly openDeletion?: number | undefined;
 }
 
 /** What is known at its end. */
@@ -76,6 +78,7 @@ export const MANIFEST_FIELDS: Fields<BackupManifest> = {
   index: label,
   term: label,
   stateLevel: label,
+  openDeletion: optional(index),
 };
 
 export const TRAILER_FIELDS: Fields<BackupTrailer> = {

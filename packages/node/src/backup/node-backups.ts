@@ -43,7 +43,9 @@ export class NodeBackups {
   }
 
   /** Fails like a read, or with `overloaded`. */
-  async open(options: Pick<ReadOptions, "consistency" | "timeoutMs"> = {}): Promise<OpenBackup> {
+  async open(
+    options: Pick<ReadOptions, "consistency" | "context" | "timeoutMs"> = {},
+  ): Promise<OpenBackup> {
     const { access, self, service } = this.#parts;
     const createdAtMs = access.dateMs();
     const isLocal = options.consistency === "local";
@@ -54,7 +56,7 @@ export class NodeBackups {
     if (appliedIndex === 0) throw new CaucusError("unavailable", "this node has no data yet");
     const snapshot = await this.#snapshotWith(appliedIndex);
     const pinned = this.#pin(snapshot);
-    const { dateMs, level: stateLevel, revision } = snapshot.counters;
+    const { dateMs, deletion, level: stateLevel, revision } = snapshot.counters;
     const manifest: BackupManifest = {
       cluster,
       label: self.label,
@@ -65,6 +67,7 @@ export class NodeBackups {
       revision,
       ...snapshot.position,
       stateLevel,
+      ...(deletion && { openDeletion: deletion.revision }),
     };
     // The leader comes first, because it has just answered and is never behind.
     const others = configuration.members
@@ -73,7 +76,7 @@ export class NodeBackups {
     const bytes = writeBackup(
       manifest,
       readPages(pinned),
-      new Witnesses(this.#parts, manifest, others, snapshot.counters.deletion !== undefined),
+      new Witnesses(this.#parts, manifest, others, deletion !== undefined),
     );
     return { manifest, bytes, close: (why) => pinned.close(why) };
   }

@@ -3,6 +3,7 @@ import { CaucusError } from "@caucus/base";
 import {
   currentRevision,
   keysOfLease,
+  type LeaseRecord,
   leaseEndedBy,
   listLeases,
   readLease,
@@ -34,10 +35,11 @@ export function leaseReading(
   lease: bigint,
   { from, isShown = () => true, limit }: LeaseKeys,
   found: readonly Uint8Array[] = [],
+  ignoresKeys = false,
 ): Omit<LeaseReading, "remainingMs"> & { readonly isCut?: true } {
   const record = readLease(state, lease);
   if (record === undefined) throw unknownLease(lease);
-  checkLeasePassed(state, lease);
+  if (dependsOnKeys(record, ignoresKeys)) checkLeasePassed(state, lease);
   const keys = [...found];
   let hidden = 0;
   let cutKey: Uint8Array | undefined;
@@ -58,16 +60,27 @@ export function leaseReading(
   };
 }
 
-export function leaseListing(state: StateReader, after: bigint, limit: number): LeaseListing {
+export function leaseListing(
+  state: StateReader,
+  after: bigint,
+  limit: number,
+  ignoresKeys = false,
+): LeaseListing {
   const found = listLeases(state, after, limit + 1);
   return {
-    leases: found.slice(0, limit).map(({ keys, lease, ttlMs }) => {
-      if (keys > 0) checkLeasePassed(state, lease);
+    leases: found.slice(0, limit).map((record) => {
+      const { keys, lease, ttlMs } = record;
+      if (dependsOnKeys(record, ignoresKeys)) checkLeasePassed(state, lease);
       return { lease, ttlMs, keyCount: keys };
     }),
     hasMore: found.length > limit,
     revision: currentRevision(state),
   };
+}
+
+/** K55: a disposable lease ends with its key. */
+function dependsOnKeys({ isDisposable, keys }: LeaseRecord, ignoresKeys: boolean): boolean {
+  return keys > 0 && (!ignoresKeys || isDisposable === true);
 }
 
 /** Deleting so many keys takes about 50 ms. */

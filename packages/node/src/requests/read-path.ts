@@ -10,7 +10,7 @@ import type { WorkClass } from "../runtime/time-slices.ts";
 import { type Authorizer, checkAnewBy } from "./authorizer.ts";
 import { type DeletionWaits, waitedTooLong } from "./deletion-waits.ts";
 import type { ReadBarrier } from "./read-barrier.ts";
-import { deadlineOf } from "./request-deadline.ts";
+import { deadlineOf, resultDeadlineOf } from "./request-deadline.ts";
 
 export const ALL_KEYS: KeyRange = { from: new Uint8Array(0), to: undefined };
 
@@ -39,6 +39,8 @@ export interface Read<Result> {
   readonly validate?: () => void;
   /** The expected size of the result, if its memory is reserved beforehand. */
   readonly bytes?: () => number;
+  /** Whether `query` itself looks for an open deletion, because it reads far fewer keys than `required` names. */
+  readonly checksDeletion?: boolean;
   /** Whether `query` honours the `revision` of the options, and `isBefore`. */
   readonly hasPast?: boolean;
   /** Reads the local state, which is then as new as the options ask. With `isBefore`, it reads `stateBefore`. */
@@ -53,7 +55,16 @@ export async function read<Result>(
   parts: ReadPathParts,
   authorizer: Authorizer | undefined,
   options: ReadOptions,
-  { bytes, hasPast, needsNoQuorum, query, required, validate, workClass }: Read<Result>,
+  {
+    bytes,
+    checksDeletion,
+    hasPast,
+    needsNoQuorum,
+    query,
+    required,
+    validate,
+    workClass,
+  }: Read<Result>,
 ): Promise<Result> {
   const { barrier, clock, deadlines, signal, slices } = parts;
   const context = contextOf(options);
@@ -77,7 +88,8 @@ export async function read<Result>(
           if (workClass === "long") context.check();
           // The node may have stopped while the read waited for its turn.
           parts.require();
-          if (!isBefore) checkKeysPassed(parts.state, required, options, hasPast);
+          if (!isBefore && !checksDeletion)
+            checkKeysPassed(parts.state, required, options, hasPast);
           resolve(query(context, deadlineMs, isBefore));
         } catch (thrown) {
           reject(thrown instanceof DeletionInTheWay ? thrown : CaucusError.from(thrown));
@@ -97,7 +109,11 @@ export async function read<Result>(
     } catch (thrown) {
       if (!(thrown instanceof DeletionInTheWay)) throw thrown;
       const mayGoBack = hasPast === true && !isBefore && allowsOldState(options);
-      isBefore = await awaitDeletion(parts, thrown.deferral, heldBytes, deadlineMs, mayGoBack);
+      // A backup would otherwise fail beside every deletion that takes more than a few seconds.
+      const untilMs = options.needsAllKeys
+        ? resultDeadlineOf(clock, options, deadlineMs)
+        : deadlineMs;
+      isBefore = await awaitDeletion(parts, thrown.deferral, heldBytes, untilMs, mayGoBack);
     }
   }
 

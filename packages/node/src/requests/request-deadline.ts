@@ -54,7 +54,7 @@ export function deadlineOf(
 const RESULT_WAIT_MS_MAX = 600_000;
 
 /**
- * Until when a write waits for the end of a deletion that it has begun. Waiting can do no harm then, so only a
+ * Until when the caller of a deletion, or a backup, waits for its end. Waiting can do no harm then, so only a
  * timeout that its client has named counts. The one in the options of a server is that server's own.
  */
 export function resultDeadlineOf(

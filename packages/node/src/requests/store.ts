@@ -256,7 +256,13 @@ export class Store implements KeyValues, Leases {
         checkLimit(keys.limit, 0);
       },
       async query() {
-        let reading = leaseReading(parts.state, lease, { ...keys, isShown });
+        let reading = leaseReading(
+          parts.state,
+          lease,
+          { ...keys, isShown },
+          [],
+          options.ignoresKeys,
+        );
         while (reading.isCut) {
           const [found, from] = [reading.keys, reading.nextKey as Uint8Array];
           reading = await parts.slices.call("long", () => {
@@ -277,7 +283,7 @@ export class Store implements KeyValues, Leases {
         checkLease(after, 0n);
         checkLimit(limit, 1);
       },
-      query: () => leaseListing(this.#parts.state, after, limit),
+      query: () => leaseListing(this.#parts.state, after, limit, options.ignoresKeys),
     });
   }
 
@@ -285,6 +291,7 @@ export class Store implements KeyValues, Leases {
   listLocks(after: Uint8Array, limit: number, options: LeaseOptions = {}): Promise<LockListing> {
     return this.#read(options, {
       required: [toHave("leases:manage"), onKeys("read", ALL_KEYS)],
+      checksDeletion: true,
       workClass: "long",
       validate: () => checkLimit(limit, 1),
       query: () => listLocks(this.#parts.state, after, limit),

@@ -50,11 +50,15 @@ export const WAIT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "waits: a lease shows deleted keys",
-    node("replica/lease-reads", "checkLeasePassed(state, lease);\n    const", "const"),
+    node("replica/lease-reads", "checkLeasePassed(state, lease);\n    const", ";\n    const"),
   ),
   mutant(
     "waits: a list of leases counts deleted keys",
-    node("replica/lease-reads", "if (keys > 0)", "if (false)"),
+    node(
+      "replica/lease-reads",
+      "checkLeasePassed(state, lease);\n            return",
+      ";\n            return",
+    ),
   ),
   mutant(
     "waits: a lease is renewed without its key",

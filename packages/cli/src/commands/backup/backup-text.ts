@@ -26,10 +26,11 @@ export function manifestText(manifest: BackupManifest): string {
 }
 
 export function summaryText(summary: BackupSummary): string {
-  const { bytes, comparedWith, digest, keys, notCompared } = summary;
+  const { bytes, comparedWith, digest, keys, notCompared, openDeletion } = summary;
+  const deleted = `, with some that revision ${openDeletion} was still deleting; a restore leaves those out`;
   return tableText([
     ...manifestRows(summary),
-    ["keys", String(keys)],
+    ["keys", `${keys}${openDeletion === undefined ? "" : deleted}`],
     ["bytes", String(bytes)],
     ["digest", digest],
     [

@@ -20,7 +20,7 @@ export async function openBackup(
   config: Pick<ServerConfig, "backups">,
   options: ReadOptions,
 ): Promise<OpenBackup> {
-  const backup = await backupsOf(config).open(options);
+  const backup = await backupsOf(config).open({ ...options, context });
   context.onClose(() => backup.close());
   context.endWithout([toHave("backup")], true);
   context.onRevoked(({ message }) => backup.close(message));
