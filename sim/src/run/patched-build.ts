@@ -59,6 +59,13 @@ export class PatchedBuild {
     return join(this.#packageFolder("cli"), "bin", "caucus.js");
   }
 
+  /** Copies a compiled test, and a package's folder `test` with it. `file` is relative to the packages folder. */
+  addTest(file: string): string {
+    const copied = file.replace(/(?<=\/dist\/test)\/.*/, "");
+    cpSync(join(REPOSITORY, "packages", copied), this.#packageFolder(copied), { recursive: true });
+    return this.#packageFolder(file);
+  }
+
   /** @throws Error if a pattern does not occur exactly once. */
   apply(mutant: Mutant): void {
     for (const { file, find, replace } of mutant.patches) {

@@ -1,0 +1,71 @@
+/** Bugs around large deletions, planted in code that no simulation runs. Each names the test that must find it. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { test } from "node:test";
+import { sampled } from "@caucus/base/testing/internal";
+import { mutant, type Patch, patchesOf } from "../src/kernel/mutant.ts";
+import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
+
+const [kv, node, etcd] = [patchesOf("kv"), patchesOf("node"), patchesOf("etcd")];
+const NODES = "node/dist/test/sliced-deletions.test.js";
+
+const MUTANTS: readonly (readonly [name: string, file: string, finder: string, patch: Patch])[] = [
+  [
+    "a reader thread reads half a deletion",
+    "node/dist/test/sliced-readers.test.js",
+    "N220: a reader thread",
+    node("runtime/readers", "applied = completeRevision(state)", "applied = revision"),
+  ],
+  [
+    "a list of changes has half a deletion",
+    NODES,
+    "N355: only requests and watches",
+    node("requests/store", 'options.range ? [onKeys("read", options.range)] : []', "[]"),
+  ],
+  [
+    "a deleted claim is listed as a lock's holder",
+    NODES,
+    "N350: leases and locks",
+    kv("core/locks/lock-queue", "checkPassed(reader, claimRange(lock));", ""),
+  ],
+  [
+    "a lease that has ended with its key is listed",
+    NODES,
+    "N350: leases and locks",
+    node("replica/lease-reads", " || isDisposable === true", ""),
+  ],
+  [
+    "a backup does not wait",
+    NODES,
+    "N356: a backup without a timeout",
+    node("backup/node-backups", "needsAllKeys: !isLocal", "needsAllKeys: false"),
+  ],
+  [
+    "a restore leaves a deletion open",
+    NODES,
+    "N356: a local backup",
+    node("backup/cluster-builder", "await this.finishDeletion(signal);", ""),
+  ],
+  [
+    "a request for progress holds back other watches",
+    "etcd/dist/src/services/watch/progress.test.js",
+    "N355: no events",
+    etcd("services/watch/progress", "stream?.watch.awaitsDeletion?.()", "false"),
+  ],
+];
+
+for (const [name, file, finder, patch] of sampled(MUTANTS))
+  test(`a test finds that ${name}`, () => {
+    const build = new PatchedBuild(`deletions-${process.pid}`, COMMAND_PACKAGES);
+    // With this variable, the child would report to our runner.
+    const { NODE_TEST_CONTEXT: _, ...env } = process.env;
+    const options = ["--test-reporter=tap", `--test-name-pattern=${finder}`, build.addTest(file)];
+    const report = () => spawnSync(process.execPath, options, { env, encoding: "utf8" }).stdout;
+    try {
+      assert.match(report(), /^# pass 1\n# fail 0$/m);
+      build.apply(mutant(name, patch));
+      assert.match(report(), /^# pass 0\n# fail 1$/m);
+    } finally {
+      build.remove();
+    }
+  });
