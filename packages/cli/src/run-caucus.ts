@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { assertNever, CaucusError, holdsSecret, printable, withoutSecrets } from "@caucus/base";
+import { assertNever, CaucusError, holdsSecret, withoutSecrets } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
 import { terminalText } from "@caucus/base/internal";
 import {
@@ -17,6 +17,7 @@ import {
   overviewText,
   unknownVariables,
   variableNames,
+  warn,
   withSubcommands,
 } from "@caucus/cli-base/internal";
 import { type CommandSource, loadAll } from "./commands.ts";
@@ -158,7 +159,7 @@ async function checkVariables(
   const unknown = unknownVariables(await knownVariables(sources), environment, running?.schema);
   const refused = unknown.find(({ kind }) => kind === "error");
   if (refused !== undefined) throw new ExitError("usage", refused.message);
-  for (const { message } of unknown) stderr.write(`caucus: warning: ${printable(message)}\n`);
+  for (const { message } of unknown) warn({ stderr }, message);
 }
 
 /** Whether a failed write took effect: the user must know before trying again. */

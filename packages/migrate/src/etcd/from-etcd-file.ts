@@ -11,6 +11,7 @@ import {
   type Exit,
   makeTemporaryFolder,
   print,
+  warn,
 } from "@caucus/cli-base/internal";
 import { chunksOf } from "@caucus/cli-base/internal/process";
 import { EtcdDatabase, spool } from "@caucus/etcd/internal";
@@ -47,8 +48,7 @@ export async function importEtcdFile(
           bar.update(bytes, total, `read ${(bytes / 2 ** 20).toFixed(1)} MiB`),
         );
         const copied = await replayStore(database, { directory, label, engine }, { level, signal });
-        for (const warning of database.warnings())
-          context.stderr.write(`caucus: warning: ${warning}\n`);
+        for (const warning of database.warnings()) warn(context, warning);
         const created = dryRun ? undefined : copied.created;
         return etcdReport({ ...copied, created }, await database.rights(), level);
       } catch (thrown) {

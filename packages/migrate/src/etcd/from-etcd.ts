@@ -78,7 +78,7 @@ export async function importFromEtcd(
   const later = `Any later write to etcd is not in the copy. This shows those: etcdctl watch "" --prefix --rev ${imported.sourceRevision + 1}`;
   print(context, flags, imported, etcdReportText(imported, place) + (target ? `\n${later}` : ""));
   const warning = await v2Warning(url, tls);
-  if (warning !== undefined) context.stderr.write(`caucus: warning: ${warning}\n`);
+  if (warning !== undefined) warn(context, warning);
   if (!imported.isOutdated || flags.dryRun) return "ok";
   throw new ExitError(
     "conditionFailed",

@@ -16,6 +16,7 @@ import {
   type ProgressBar,
   print,
   systemCode,
+  warn,
   withProgress,
 } from "@caucus/cli-base/internal";
 import { interruptible, withLeastMemory } from "@caucus/cli-base/internal/process";
@@ -112,7 +113,7 @@ async function convert(job: Job, scratch: number): Promise<SnapshotReport> {
   const hasAuth = !flags.withoutAuth && (snapshot.wasSecured || rootPassword !== undefined);
   if (hasAuth && !snapshot.rights.canRootSignIn) {
     if (!flags.dryRun) throw usage(`${LOCKED_OUT}. Nothing was saved`);
-    context.stderr.write(`caucus: warning: the export will be refused, because ${LOCKED_OUT}\n`);
+    warn(context, `the export will be refused, because ${LOCKED_OUT}`);
   }
   const pages = snapshot.pages(keys.sorted(), hasAuth);
   const onBatch = (): void =>

@@ -109,9 +109,7 @@ const PASSWORDS_COMMAND: CliCommand = defineChange({
     const changes = passwordsIn(text, new Set((await auth.listUsers()).map(({ name }) => name)));
     for (const { line, password, user } of changes) {
       if (password !== password.trim())
-        context.stderr.write(
-          `caucus: warning: the blanks around the password in line ${line} are part of it\n`,
-        );
+        warn(context, `the blanks around the password in line ${line} are part of it`);
       await auth.setPassword(user, password === "" ? null : password).catch((thrown: unknown) => {
         const { code, message, outcome, reason } = CaucusError.from(thrown);
         const text = `the lines before line ${line} are in force, but for ${user}: ${message}`;

@@ -6,6 +6,7 @@ import { CaucusError, decodeText, printable } from "@caucus/base";
 import {
   type AnySchema,
   type CliCommand,
+  type CommandContext,
   defineCommand,
   ExitError,
   type ExitName,
@@ -13,6 +14,7 @@ import {
   jsonText,
   print,
   shownValue,
+  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type {
@@ -125,20 +127,19 @@ export const PUT: CliCommand = defineCommand({
   ],
   schema: PUT_SCHEMA,
   async run(flags, context, [key = "", value]): Promise<ExitName> {
-    const warn = (text: string): void => void context.stderr.write(`caucus: warning: ${text}\n`);
-    const write = writerOf(flags, warn);
+    const write = writerOf(flags, context);
     const receipt = await write(key, await givenValue("VALUE", flags.file, value, context.stdin));
     print(context, flags, { key, ...receipt }, `revision ${receipt.revision}`);
     // That is how consul kv put and curl name a file.
     if (value?.startsWith("@") && value.length > 1 && existsSync(value.slice(1)))
-      warn("the value is this text, with its @; --file stores a file");
+      warn(context, "the value is this text, with its @; --file stores a file");
     return "ok";
   },
 });
 
 type Write = (key: string, value: string | Uint8Array) => Promise<WriteReceipt>;
 
-function writerOf(flags: PutFlags, warn: (text: string) => void): Write {
+function writerOf(flags: PutFlags, context: CommandContext): Write {
   const { lease, ttl } = flags;
   const options = writeOptions(flags);
   if (lease !== undefined && ttl !== undefined)
@@ -159,7 +160,7 @@ function writerOf(flags: PutFlags, warn: (text: string) => void): Write {
       if (CaucusError.from(thrown).code !== "invalid_argument") throw thrown;
     }
     const receipt = await write(options);
-    warn(`the key had Consul's flags ${kept}, and now has 0`);
+    warn(context, `the key had Consul's flags ${kept}, and now has 0`);
     return receipt;
   };
 }
