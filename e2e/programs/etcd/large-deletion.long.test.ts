@@ -1,26 +1,18 @@
 /** An operator deletes junk while Kubernetes runs on the same members. */
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { scaled } from "@caucus/base/testing/internal";
 import { ask, type Endpoint, metric } from "@caucus/cli/testing";
 import { OPEN_REVISION } from "../../keys/deletions/deleting-cluster.ts";
-import { outputOf, REPOSITORY } from "../../testing/programs.ts";
+import { outputOf } from "../../testing/programs.ts";
 import { START_MS_MAX, withPrograms } from "../stage.ts";
+import { CONTROL_PLANE, CONTROL_PLANE_PROGRAMS } from "./control-plane.ts";
 import { startEtcdPort } from "./etcd-port.ts";
 import { clientOf } from "./kubernetes-client.ts";
 
-const CONTROL_PLANE = join(REPOSITORY, "examples/kubernetes/control-plane.sh");
-const PROGRAMS = [
-  "kube-apiserver",
-  "kube-controller-manager",
-  "kube-scheduler",
-  "kubectl",
-  "openssl",
-  "etcdctl",
-];
+const PROGRAMS = [...CONTROL_PLANE_PROGRAMS, "etcdctl"];
 const LEASES = scaled(300, 100);
 const KEYS_OF_LEASE = 1_000;
 const MAPS = "/api/v1/namespaces/default/configmaps";

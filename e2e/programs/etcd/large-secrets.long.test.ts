@@ -3,29 +3,21 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { START_MS_MAX, stop, withPrograms } from "../stage.ts";
+import { CONTROL_PLANE, CONTROL_PLANE_PROGRAMS } from "./control-plane.ts";
 import { startEtcdPort } from "./etcd-port.ts";
 import { clientOf } from "./kubernetes-client.ts";
 
-const CONTROL_PLANE = join(import.meta.dirname, "../../../../examples/kubernetes/control-plane.sh");
-const PROGRAMS = [
-  "kube-apiserver",
-  "kube-controller-manager",
-  "kube-scheduler",
-  "kubectl",
-  "openssl",
-];
 const SECRETS = 10_000;
 const PATH = "/api/v1/namespaces/default/secrets";
 const ONLY_METADATA = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
 
 test("E40: Kubernetes starts on 10,000 Secrets of 100 kB, and lists and watches them", (t) =>
-  withPrograms(PROGRAMS, async (stage) => {
+  withPrograms(CONTROL_PLANE_PROGRAMS, async (stage) => {
     const { addresses, cluster } = await startEtcdPort(1, false, () => ["--storage=rocksdb"]);
     stage.defer(() => cluster.stop());
     const [port = 0] = await freePorts(1);

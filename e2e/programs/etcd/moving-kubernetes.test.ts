@@ -15,17 +15,9 @@ import {
 } from "../../etcd/real-etcd.ts";
 import { shell } from "../example.ts";
 import { START_MS_MAX, type Stage, stop, withPrograms } from "../stage.ts";
+import { CONTROL_PLANE, CONTROL_PLANE_PROGRAMS } from "./control-plane.ts";
 
-const CONTROL_PLANE = join(import.meta.dirname, "../../../../examples/kubernetes/control-plane.sh");
-const PROGRAMS = [
-  "etcd",
-  "etcdctl",
-  "kube-apiserver",
-  "kube-controller-manager",
-  "kube-scheduler",
-  "kubectl",
-  "openssl",
-];
+const PROGRAMS = ["etcd", "etcdctl", ...CONTROL_PLANE_PROGRAMS];
 
 async function controlPlaneOf(stage: Stage, url: string) {
   const { folder } = stage;
