@@ -31,6 +31,11 @@ export interface NodeBackupsParts extends NodeContext, Pick<WitnessParts, "activ
   readonly access: Pick<AccessControl, "catchUp" | "dateMs" | "writeAsMember">;
 }
 
+interface BackupOptions extends Pick<ReadOptions, "consistency" | "timeoutMs"> {
+  /** @internal The request that asks for the backup. */
+  readonly context?: ReadOptions["context"];
+}
+
 /** What the edges use. It checks no rights. */
 export type Backups = Pick<NodeBackups, keyof NodeBackups>;
 
@@ -43,9 +48,7 @@ export class NodeBackups {
   }
 
   /** Fails like a read, or with `overloaded`. */
-  async open(
-    options: Pick<ReadOptions, "consistency" | "context" | "timeoutMs"> = {},
-  ): Promise<OpenBackup> {
+  async open(options: BackupOptions = {}): Promise<OpenBackup> {
     const { access, self, service } = this.#parts;
     const createdAtMs = access.dateMs();
     const isLocal = options.consistency === "local";
