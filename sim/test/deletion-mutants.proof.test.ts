@@ -57,10 +57,9 @@ const MUTANTS: readonly (readonly [name: string, file: string, finder: string, p
 for (const [name, file, finder, patch] of sampled(MUTANTS))
   test(`a test finds that ${name}`, () => {
     const build = new PatchedBuild(`deletions-${process.pid}`, COMMAND_PACKAGES);
-    // With this variable, the child would report to our runner.
-    const { NODE_TEST_CONTEXT: _, ...env } = process.env;
     const options = ["--test-reporter=tap", `--test-name-pattern=${finder}`, build.addTest(file)];
-    const report = () => spawnSync(process.execPath, options, { env, encoding: "utf8" }).stdout;
+    // With our variables, the child would report to our runner.
+    const report = () => spawnSync(process.execPath, options, { env: {}, encoding: "utf8" }).stdout;
     try {
       assert.match(report(), /^# pass 1\n# fail 0$/m);
       build.apply(mutant(name, patch));
