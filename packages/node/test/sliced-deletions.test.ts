@@ -6,6 +6,7 @@ import { type Command, type KeyRange, listRecords, prefixEnd, readQuotas } from 
 import { openDeletion, THRESHOLDS } from "@caucus/kv/internal";
 import { openMemoryStorage } from "@caucus/storage";
 import type { WatchMessage } from "../src/api/key-watch.ts";
+import { contextOf } from "../src/api/request-context.ts";
 import { readBackup } from "../src/backup/read-backup.ts";
 import { recoverInto } from "../src/backup/recover-cluster.ts";
 import { restoreInto } from "../src/backup/restore-backup.ts";
@@ -230,14 +231,19 @@ test("N350: leases and locks are read at once, unless the answer depends on dele
   });
 });
 
-test("N356: a backup without a timeout waits for the end of a deletion, beyond the default one", async () => {
+test("N356: a backup without a timeout waits for the end of a deletion, beyond the default one, unless its client goes", async () => {
   using slices = holdSlices();
   await withNodes(1, async ([node]) => {
     await fill([node]);
     void failure(node.service.write(DELETION, LONG));
     await isOpenAt([node]);
     const opening = node.node.backups.open();
+    let isWanted = true;
+    const context = contextOf({ count: { isWanted: () => isWanted } });
+    const abandoned = failure(node.node.backups.open({ context }));
     assert.match(await failure(node.service.get(encodeUtf8("k/21"))), /^timeout/);
+    isWanted = false;
+    assert.match(await abandoned, /^unavailable/);
     slices.release();
     const { keys, openDeletion } = await readBackup((await opening).bytes);
     assert.deepEqual([keys, openDeletion], [0, undefined]);

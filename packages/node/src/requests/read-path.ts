@@ -14,8 +14,8 @@ import { deadlineOf, resultDeadlineOf } from "./request-deadline.ts";
 
 export const ALL_KEYS: KeyRange = { from: new Uint8Array(0), to: undefined };
 
-/** How often a local read that waits for a deletion looks whether a leader is still known, in ms. */
-const LEADER_LOOK_MS = 200;
+/** How often a read that waits for a deletion looks whether a leader, or its client, is still there, in ms. */
+const LOOK_EVERY_MS = 200;
 
 export interface ReadPathParts
   extends Pick<NodeContext, "clock" | "deadlines" | "signal" | "state"> {
@@ -109,11 +109,8 @@ export async function read<Result>(
     } catch (thrown) {
       if (!(thrown instanceof DeletionInTheWay)) throw thrown;
       const mayGoBack = hasPast === true && !isBefore && allowsOldState(options);
-      // A backup would otherwise fail beside every deletion that takes more than a few seconds.
-      const untilMs = options.needsAllKeys
-        ? resultDeadlineOf(clock, options, deadlineMs)
-        : deadlineMs;
-      isBefore = await awaitDeletion(parts, thrown.deferral, heldBytes, untilMs, mayGoBack);
+      const wait = { bytes: heldBytes, deadlineMs, mayGoBack };
+      isBefore = await awaitDeletion(parts, thrown.deferral, options, wait);
     }
   }
 
@@ -153,16 +150,19 @@ function allowsOldState({ consistency, maxStaleMs, revision }: ReadOptions): boo
 async function awaitDeletion(
   { clock, deletionWaits, knowsLeader, require }: ReadPathParts,
   deferral: Deferral,
-  bytes: number,
-  deadlineMs: number,
-  mayGoBack: boolean,
+  options: ReadOptions,
+  { bytes, deadlineMs, mayGoBack }: { bytes: number; deadlineMs: number; mayGoBack: boolean },
 ): Promise<boolean> {
+  // A backup would otherwise fail beside every deletion that takes more than a few seconds.
+  const isLong = options.needsAllKeys === true;
+  const endMs = isLong ? resultDeadlineOf(clock, options, deadlineMs) : deadlineMs;
   for (;;) {
     require();
     if (mayGoBack && !knowsLeader()) return true;
     const nowMs = clock.monotonicMs();
-    if (nowMs >= deadlineMs) throw waitedTooLong(deferral);
-    const untilMs = mayGoBack ? Math.min(deadlineMs, nowMs + LEADER_LOOK_MS) : deadlineMs;
+    if (nowMs >= endMs) throw waitedTooLong(deferral);
+    if (isLong) options.context?.check();
+    const untilMs = mayGoBack || isLong ? Math.min(endMs, nowMs + LOOK_EVERY_MS) : endMs;
     if (await deletionWaits.wait(deferral, bytes, untilMs)) return false;
   }
 }
