@@ -193,7 +193,7 @@ export const VERIFY_COMMAND: CliCommand = defineCommand({
       context,
       flags,
       summary,
-      `${summaryText(summary)}\nThe backup is intact${flags.deep ? ", and a trial restore has the same keys" : ""}.`,
+      `${summaryText(summary)}\nThe backup is intact${flags.deep ? `, and a trial restore ${summary.openDeletion === undefined ? "has the same keys" : "has succeeded"}` : ""}.`,
     );
     return "ok";
   },
