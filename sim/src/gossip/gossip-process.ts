@@ -166,11 +166,12 @@ export class GossipProcess implements ObservedProcess {
     });
   }
 
-  receive(datagram: Uint8Array, from: SocketAddress): void {
+  /** Only if the node at `from` has really sent the datagram does it show what that node knows. */
+  receive(datagram: Uint8Array, from: SocketAddress, isGenuine = false): void {
     this.enter("datagram", () => {
       this.#world.trace.record("deliver", this.label, labelOf(from), datagram.length);
       this.#world.suite.received(this, datagram, from);
-      const theirs = this.#world.viewAt(labelOf(from), this.idKey);
+      const theirs = isGenuine ? this.#world.viewAt(labelOf(from), this.idKey) : undefined;
       if (isAhead(theirs, this.#views.get(this.idKey))) this.#world.owners.told(this.idKey);
       this.#lastReceived = datagram;
       this.#handler(datagram, from);

@@ -91,7 +91,7 @@ class GossipSimulation {
       dice: new Dice(seed, "world"),
       machines: this.#machines,
       deliver: (label, datagram, from) =>
-        this.#machines[label - 1]?.process?.receive(datagram, from),
+        this.#machines[label - 1]?.process?.receive(datagram, from, true),
       overheard: (datagram, from, to) => {
         adversary.overhear(datagram);
         this.#eavesdropper.overhear({ datagram, from, to });
