@@ -94,7 +94,7 @@ test(
   },
 );
 
-test("it does the same with a secret, and the rights of its example", HAS_KUBERNETES, async (t) => {
+test("it does the same with a secret, and the rights of the guide", HAS_KUBERNETES, async (t) => {
   await using folder = await temporaryFolder();
   const at = (name: string) => join(folder.path, name);
   const issue = (name: string, ...more: string[]) =>
@@ -125,8 +125,10 @@ test("it does the same with a secret, and the rights of its example", HAS_KUBERN
   await withEtcdApi(options, async (cluster, addresses) => {
     const root = ["--secret-file", cluster.secretFile];
     const endpoint = ["--endpoint", `https://${cluster.node(1).apiAddress}`, ...root];
-    const readme = textOf("examples/kubernetes/README.md");
-    for (const [, line = ""] of readme.matchAll(/^caucus (auth .*)$/gm)) {
+    // The commands of a move are indented.
+    const commands = [...textOf("docs/guides/kubernetes.md").matchAll(/^caucus (auth .*)$/gm)];
+    assert.equal(commands.length, 2);
+    for (const [, line = ""] of commands) {
       const words = line.replaceAll("'", "").split(" ");
       await eventually(line, () =>
         run(process.execPath, CAUCUS, ...words, ...endpoint).then(() => true),
