@@ -175,8 +175,7 @@ export class Autopilot {
   /** Only the leader knows which voters answer. Empty in a cluster without zones. */
   #zoneLines(state: AutopilotState | undefined): readonly string[] {
     if (state === undefined || zonesOf(state).size === 0) return [];
-    const critical = new Spread(state, this.#parts.limits.reachableMs).criticalZones();
-    return [critical.join("; ") || "the cluster survives the loss of any one zone"];
+    return [new Spread(state, this.#parts.limits.reachableMs).verdict()];
   }
 
   /** A cluster whose possible voters are all in one zone is meant to depend on it, and is not warned. */

@@ -2,7 +2,7 @@
  * How voters are spread over zones. Pure. All members without a zone count as one zone, so in a cluster
  * without zones every choice is as good as any other.
  */
-import type { Configuration, MemberKey } from "@caucus/raft";
+import { type Configuration, isJoint, type MemberKey } from "@caucus/raft";
 import { type AutopilotState, answersNow } from "./autopilot-state.ts";
 
 type Keys = readonly MemberKey[];
@@ -139,6 +139,16 @@ export class Spread {
         const name = zone === "" ? "the voters without a zone" : `zone ${zone}`;
         return `${name} must not fail: only ${live.length - count} of the ${voters.length} voters would answer`;
       });
+  }
+
+  /** Says whether a zone may fail. Until a change is complete, the old voters are needed too. */
+  verdict(): string {
+    const { configuration, isSettled } = this.#state;
+    const critical = this.criticalZones();
+    if (critical.length > 0) return critical.join("; ");
+    return isSettled && !isJoint(configuration)
+      ? "the cluster survives the loss of any one zone"
+      : "the members or the leader are changing, so it is not yet known whether a zone may fail";
   }
 
   #tolerance(voters: Keys, counts: (key: MemberKey) => boolean): number {
