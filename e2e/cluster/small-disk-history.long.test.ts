@@ -39,6 +39,7 @@ async function withDisks(
   engine: string,
   mebibytes: readonly number[],
   body: (scene: Scene) => Promise<void>,
+  flags: readonly string[] = [],
 ): Promise<void> {
   const disks = mebibytes.map((size) => new SmallDisk(size));
   try {
@@ -48,7 +49,7 @@ async function withDisks(
     await using cluster = await RegistryCluster.start({
       size: disks.length,
       dataDirectories: disks.map(({ path }) => path),
-      flags: ["--storage", engine, "--election-timeout-ms", "1500"],
+      flags: ["--storage", engine, "--election-timeout-ms", "1500", ...flags],
       nodeOptions,
       formedBy: (all, at) => [
         all.length === 1 ? "--bootstrap" : `--join=${all.filter((_, other) => other !== at)}`,
@@ -175,7 +176,7 @@ describe("the history on the small disks of three members", { skip }, () => {
     const missing = await whyMissing(release);
     if (missing) return t.skip(missing);
     const old = programOf(await buildRelease(t, release));
-    await withDisks("rocksdb", [2_048, 192, 192], async ({ etcdctl, members }) => {
+    const body = async ({ etcdctl, members }: Scene): Promise<void> => {
       const [first, second, third] = [members.node(1), members.node(2), members.node(3)];
       const leads = (node: NodeProcess): Promise<unknown> =>
         eventually(`node ${node.label} leads`, async () => {
@@ -220,6 +221,7 @@ describe("the history on the small disks of three members", { skip }, () => {
       for (const node of [second, third]) await restart(node);
       await eventually("a write", () => clientOf(first).write("quiet", "news"));
       await watcher.saw(/news/);
-    });
+    };
+    await withDisks("rocksdb", [2_048, 192, 192], body, ["--hold-state-level", "13"]);
   });
 });
