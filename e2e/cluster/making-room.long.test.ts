@@ -52,13 +52,31 @@ async function byRunbook({ apiAddress }: NodeProcess): Promise<void> {
   if (compacted.code !== 0) assert.match(compacted.err, /that of the last compaction/);
 }
 
-async function byEtcdctl(_node: NodeProcess, etcdAddress: string): Promise<void> {
+/** With the smallest values, a disk can hold more keys than its reserve has room for events. */
+async function byEtcdctl(
+  _node: NodeProcess,
+  etcdAddress: string,
+  valueBytes: number,
+): Promise<void> {
   const flags = `--endpoints ${etcdAddress} --command-timeout 120s -w json`;
   const run = (line: string) => promisify(execFile)("etcdctl", `${flags} ${line}`.split(" "));
-  const { stdout } = await run("del --prefix old/");
-  await run(`compact ${/"revision":(\d+)/.exec(stdout)?.[1]}`).catch((error: Error) =>
-    assert.match(error.message, /has been compacted/),
-  );
+  const remove = async (keys: string): Promise<void> => {
+    const { stdout } = await run(`del ${keys}`);
+    await run(`compact ${/"revision":(\d+)/.exec(stdout)?.[1]}`).catch((error: Error) =>
+      assert.match(error.message, /has been compacted/),
+    );
+  };
+  if (valueBytes > 100) return await remove("--prefix old/");
+  let deleted = 0;
+  const asAdvised = async (): Promise<boolean> => {
+    const refusal = await remove("--prefix old/").catch((error: Error) => error);
+    if (refusal === undefined) return true;
+    const fitting = Number(/at most (\d+) keys/.exec(refusal.message)?.[1] ?? assert.fail(refusal));
+    await remove(`old/ old/${1_000_000 + deleted + fitting}`);
+    deleted += fitting;
+    return false;
+  };
+  await eventually("all keys are deleted", asAdvised, 300_000);
 }
 
 async function assertWell(cluster: ProcessCluster, client: Client): Promise<void> {
@@ -105,7 +123,7 @@ describe("three full disks", { skip: whyNoDisks("ext4") }, () => {
               const client = createClient({ endpoints, timeoutMs: 40_000 });
               await client.write("kept", "value");
               t.diagnostic(`${await fill(client, valueBytes)} keys`);
-              await makeRoom(node, etcdAddress);
+              await makeRoom(node, etcdAddress, valueBytes);
               await assertWell(cluster, client);
             });
           },
