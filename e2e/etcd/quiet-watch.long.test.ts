@@ -18,7 +18,7 @@ const CASES = {
 for (const [name, retention] of Object.entries(CASES)) {
   test(
     `${name}, a watch and a waiter outlast two hours and a rolling restart`,
-    needs("etcdctl"),
+    needs("etcdctl", "curl"),
     async () => {
       const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
       const formedBy = (all: readonly string[], at: number) => [
@@ -36,14 +36,25 @@ for (const [name, retention] of Object.entries(CASES)) {
         await holder.saw(/job\//);
         await using waiter = etcdctl("lock", "job", "--ttl=60");
         await using watcher = etcdctl("watch", "quiet");
-        await eventually("both wait", async () => assert.equal(await openWatches(cluster), 2));
+        // These show when each member has given its watches a mark.
+        const asked = JSON.stringify({ create_request: { key: btoa("-"), progress_notify: true } });
+        const witness = (at: number) =>
+          startProgram("curl", ["-sN", `http://${addresses[at]}/v3/watch`, "-d", asked]);
+        await using first = witness(0);
+        await using second = witness(1);
+        await using third = witness(2);
+        await eventually("all wait", async () => assert.equal(await openWatches(cluster), 5));
 
         await writeOthers(cluster);
         // A watch learns its progress from a mark, which the moved clock makes due.
         for (const node of cluster.nodes) node.signal("SIGUSR2");
         await writeOthers(cluster);
-        if (retention)
+        if (retention) {
           await eventually("a compaction", async () => (await history()).oldest_revision > 10);
+          // So short a history is gone before the next mark, which comes within seconds.
+          const marked = new RegExp(`"revision":"${(await history()).revision}"`);
+          for (const each of [first, second, third]) await each.saw(marked);
+        }
         for (const node of cluster.nodes) {
           await node.kill("SIGTERM");
           await node.start();
