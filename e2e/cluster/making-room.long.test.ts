@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { eventually } from "@caucus/base/testing";
 import { needs } from "@caucus/base/testing/internal";
@@ -57,6 +57,7 @@ async function byEtcdctl(
   _node: NodeProcess,
   etcdAddress: string,
   valueBytes: number,
+  t: TestContext,
 ): Promise<void> {
   const flags = `--endpoints ${etcdAddress} --command-timeout 120s -w json`;
   const run = (line: string) => promisify(execFile)("etcdctl", `${flags} ${line}`.split(" "));
@@ -67,16 +68,15 @@ async function byEtcdctl(
     );
   };
   if (valueBytes > 100) return await remove("--prefix old/");
-  let deleted = 0;
-  const asAdvised = async (): Promise<boolean> => {
-    const refusal = await remove("--prefix old/").catch((error: Error) => error);
-    if (refusal === undefined) return true;
-    const fitting = Number(/at most (\d+) keys/.exec(refusal.message)?.[1] ?? assert.fail(refusal));
-    await remove(`old/ old/${1_000_000 + deleted + fitting}`);
-    deleted += fitting;
-    return false;
+  const asAdvised = async (first: number, end: number): Promise<void> => {
+    const refusal = await remove(`old/${first} old/${end}`).catch((error: Error) => error);
+    if (refusal === undefined) return;
+    const [, fitting] = /at most ([1-9]\d*) keys/.exec(refusal.message) ?? assert.fail(refusal);
+    t.diagnostic(`refused: at most ${fitting} keys at once`);
+    await asAdvised(first, first + Number(fitting));
+    await asAdvised(first + Number(fitting), end);
   };
-  await eventually("all keys are deleted", asAdvised, 300_000);
+  await asAdvised(1_000_000, 2_000_000);
 }
 
 async function assertWell(cluster: ProcessCluster, client: Client): Promise<void> {
@@ -123,7 +123,7 @@ describe("three full disks", { skip: whyNoDisks("ext4") }, () => {
               const client = createClient({ endpoints, timeoutMs: 40_000 });
               await client.write("kept", "value");
               t.diagnostic(`${await fill(client, valueBytes)} keys`);
-              await makeRoom(node, etcdAddress, valueBytes);
+              await makeRoom(node, etcdAddress, valueBytes, t);
               await assertWell(cluster, client);
             });
           },
