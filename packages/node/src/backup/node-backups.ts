@@ -79,7 +79,7 @@ export class NodeBackups {
     const bytes = writeBackup(
       manifest,
       readPages(pinned),
-      new Witnesses(this.#parts, manifest, others, deletion !== undefined),
+      new Witnesses(this.#parts, manifest, others),
     );
     return { manifest, bytes, close: (why) => pinned.close(why) };
   }

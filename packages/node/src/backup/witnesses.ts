@@ -31,17 +31,13 @@ export class Witnesses {
   #notCompared: string | undefined;
   #range = newRange("");
 
-  constructor(
-    context: WitnessParts,
-    manifest: BackupManifest,
-    others: readonly Member[],
-    hasOpenDeletion = false,
-  ) {
+  constructor(context: WitnessParts, manifest: BackupManifest, others: readonly Member[]) {
     this.#context = context;
     this.#manifest = manifest;
     this.#line = others;
     if (manifest.isLocal) this.#notCompared = "the backup is local";
-    else if (hasOpenDeletion) this.#notCompared = "a large deletion had just begun";
+    else if (manifest.openDeletion !== undefined)
+      this.#notCompared = "a large deletion had just begun";
   }
 
   /**
