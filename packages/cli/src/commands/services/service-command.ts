@@ -7,6 +7,7 @@ import {
   defineCommandGroup,
   printLines,
   tableText,
+  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ServiceInstance } from "@caucus/client";
@@ -59,14 +60,14 @@ const SHOW = defineCommand({
   },
   async run(flags, context, [name = ""]) {
     const { services } = clientOf(flags);
-    const warn = (text: string): void => void context.stderr.write(`caucus: ${printable(text)}\n`);
     const found = await services.show(name, { available: flags.available, tags: flags.tag });
-    if (found.cutOff) warn("this node is cut off from its cluster, so its copy may be old");
+    if (found.cutOff)
+      warn(context, "this node is cut off from its cluster, so its copy may be old");
     for (const instance of found.instances) warnIfUnserved(context, instance);
     const asked =
       flags.history > 0 ? services.history({ service: name, limit: flags.history }) : undefined;
     const history = await asked?.catch((thrown: unknown) => {
-      warn(`the history can't be read: ${CaucusError.from(thrown).message}`);
+      warn(context, `the history can't be read: ${CaucusError.from(thrown).message}`);
       return undefined;
     });
     const parts = [
