@@ -189,12 +189,9 @@ export const VERIFY_COMMAND: CliCommand = defineCommand({
       const source = bytesWithProgress(file, context, signal);
       return flags.deep ? rehearse(source, signal) : readBackup(source);
     });
-    print(
-      context,
-      flags,
-      summary,
-      `${summaryText(summary)}\nThe backup is intact${flags.deep ? `, and a trial restore ${summary.openDeletion === undefined ? "has the same keys" : "has succeeded"}` : ""}.`,
-    );
+    const outcome = summary.openDeletion === undefined ? "has the same keys" : "has succeeded";
+    const trial = flags.deep ? `, and a trial restore ${outcome}` : "";
+    print(context, flags, summary, `${summaryText(summary)}\nThe backup is intact${trial}.`);
     return "ok";
   },
 });
