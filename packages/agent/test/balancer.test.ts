@@ -77,8 +77,9 @@ async function sceneOf(t: TestContext) {
       : (await calls.ask({ kind, path, bearer: undefined }))["port"];
   assert.equal(await ask("renew"), first.port);
   pool.learn("c", listed.map(({ port }, at) => `${at + 1}=127.0.0.1:${port}`).join());
-  await eventually("the favourite member has not answered", () =>
-    listed.some(({ connections }) => connections > 0),
+  // The favourite member hangs up before the agent knows of it, and calls choose by what the agent knows.
+  await eventually("the agent doubts the listed addresses", () =>
+    pool.members().some(({ isDoubted }) => isDoubted),
   );
   return { ask, balancer, first, listed, pass, pool, second };
 }
