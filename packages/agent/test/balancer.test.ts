@@ -132,7 +132,8 @@ describe("an agent behind a load balancer", { timeout: 120_000 }, () => {
     [first.mood, second.mood] = ["leaderless", "leaderless"];
     const accepted: number[] = [];
     for (let round = 1; round <= 4; round++) {
-      ask("read", "/wait").catch(() => {});
+      // A read would time out after two real seconds, and its repetition would be counted.
+      ask("feed", "/wait").catch(() => {});
       await eventually("it waits", () => first.waits.length + second.waits.length === round);
       for (let request = 0; request < 10; request++) await assert.rejects(ask("read"));
       accepted.push(balancer.accepted);
