@@ -5,6 +5,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
 import { programOf } from "@caucus/cli/internal";
+import { recordExamples } from "./examples.ts";
 import { formatOffer } from "./offer-text.ts";
 import { fixturesOf, ROOT, recordOf, run } from "./releases.ts";
 import { writeSample } from "./sample-data.ts";
@@ -24,6 +25,7 @@ mkdirSync(target, { recursive: true });
 for (const [surface, offer] of await surfacesOf(root)) {
   writeFileSync(recordOf(version, surface), gzipSync(formatOffer(offer), { level: 9 }));
 }
+recordExamples(root, join(target, "examples"));
 for (const engine of values["no-data"] === true ? [] : ["rocksdb", "lmdb"]) {
   const folder = mkdtempSync(join(tmpdir(), "caucus-sample-"));
   await writeSample(programOf(root), engine, folder);

@@ -4,6 +4,7 @@ import { programOf } from "@caucus/cli/internal";
 import { ask, withCluster } from "@caucus/cli/testing";
 import { commandsOf } from "./commands.ts";
 import { exportedNames } from "./exported-names.ts";
+import { withInstalled } from "./installed.ts";
 import { metricsOf } from "./metrics.ts";
 import type { Offer } from "./offer.ts";
 import { type OpenApiDocument, routesOf } from "./routes.ts";
@@ -13,7 +14,7 @@ export type Surface = "exports" | "commands" | "routes" | "metrics";
 /** All that the built checkout at `root` offers to programs. Starts one of its nodes. */
 export async function surfacesOf(root: string): Promise<ReadonlyMap<Surface, Offer>> {
   const surfaces = new Map<Surface, Offer>([
-    ["exports", exportedNames(root)],
+    ["exports", await withInstalled(root, async (project) => exportedNames(project))],
     ["commands", await commandsOf(root)],
   ]);
   const flags = ["--storage", "memory", "--gossip-look-ms", "0"];

@@ -12,6 +12,9 @@ import { ABSENT, type Place, placeOf, type Shape, shapeOf } from "./offer.ts";
 /** Other literals are prose, which may change. */
 const WORD = /^[\w./:+-]{0,40}$/;
 
+/** Within an install, our own packages are below `node_modules` too. */
+const FOREIGN = /\/node_modules\/(?!@?caucus\/)/;
+
 /** Turns the compiler's types into places. Of a foreign type, only its name and arguments count. */
 export class TypeWalk {
   readonly #checker: Checker;
@@ -49,7 +52,7 @@ export class TypeWalk {
     const symbol = type.getSymbol();
     const name = symbol?.name.startsWith("__") ? undefined : symbol?.name;
     const isArray = checker.isArrayType(type) || checker.isTupleType(type);
-    const isForeign = symbol?.declarations.some(({ path }) => path.includes("/node_modules/"));
+    const isForeign = symbol?.declarations.some(({ path }) => FOREIGN.test(path));
     if (!isArray && (name === undefined || isForeign !== true)) {
       const shape = shapeOf([], type.getAliasSymbol()?.name ?? name);
       this.#shapes.set(type.id, shape);

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { needs, sampled } from "@caucus/base/testing/internal";
-import { programOf, RELEASES, runCommand } from "@caucus/cli/internal";
+import { LAST_RELEASE, programOf, RELEASES, runCommand } from "@caucus/cli/internal";
 import {
   ask,
   clusterView,
@@ -32,7 +32,7 @@ for (const [place, { version }] of RELEASES.slice(1).entries()) {
   const archiveOf = (engine: string): string => join(fixturesOf(version), `${engine}.tar.gz`);
   // A sample still opens each archive. Most users come from the last release.
   const engines = place % 2 === 0 ? ["rocksdb", "lmdb"] : ["lmdb", "rocksdb"];
-  for (const engine of sampled(engines, version === RELEASES.at(-1)?.version ? 2 : 1)) {
+  for (const engine of sampled(engines, version === LAST_RELEASE.version ? 2 : 1)) {
     test(
       `a directory that ${version} wrote with ${engine} opens whole, and goes on`,
       needs(engine),

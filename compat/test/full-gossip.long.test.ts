@@ -4,20 +4,17 @@ import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { scaled } from "@caucus/base/testing/internal";
-import { buildRelease, programOf, RELEASES, type Release, whyMissing } from "@caucus/cli/internal";
+import { LAST_RELEASE, programOf } from "@caucus/cli/internal";
 import { ask, type Endpoint, type ProcessCluster, withCluster } from "@caucus/cli/testing";
 import { startGossip } from "@caucus/node";
 import { ROOT } from "../src/releases.ts";
 import { assertRegistryIsWhole, registerChecked, replace, startAgent } from "./upgrade-steps.ts";
 
 const NOW = programOf(ROOT);
-/** The last release whose tables evict nothing. */
-const OLD = RELEASES.find(({ version }) => version === "0.5.0") as Release;
 /** Too long for the few bytes that a full table has left. */
 const LATE = "late".padEnd(50, "e");
 /** The length of a default name, and what an entry of a digest takes beside its name. */
 const [NAME_BYTES, ENTRY_BYTES] = [41, 41];
-const skip = await whyMissing(OLD);
 
 test("G34: after the dead have filled the tables, a new agent serves, and two rolling restarts cut off no agent", async (t) => {
   await withCluster({}, async (cluster) => {
@@ -28,41 +25,6 @@ test("G34: after the dead have filled the tables, a new agent serves, and two ro
     await registerChecked(late);
     await assertServing([early, late]);
     for (const label of [1, 2, 3, 1, 2, 3]) await replace(cluster, label, NOW);
-    await assertServing([early, late]);
-  });
-});
-
-test("G34: a cluster of 0.5.0 whose tables are full recovers by a rolling upgrade", {
-  skip,
-}, async (t) => {
-  const before = programOf(await buildRelease(t, OLD));
-  await withCluster({ program: before }, async (cluster) => {
-    const early = await startAgent(t, cluster, "early", before);
-    await registerChecked(early);
-    await comeAndGo(cluster);
-    // A visitor that a busy member has missed leaves a gap, into which the late agent would fit.
-    for (const node of cluster.nodes) {
-      const refused = await metric(node, "nodes_refused_total");
-      await eventually(
-        "a refusal",
-        async () => {
-          await visit(node, NAME_BYTES);
-          return (await metric(node, "nodes_refused_total")) > refused;
-        },
-        180_000,
-      );
-    }
-    const late = await startAgent(t, cluster, LATE, NOW);
-    assert.equal(await write(late), 503);
-    for (const label of [1, 2, 3]) await replace(cluster, label, NOW);
-    await eventually(
-      "the new agent serves beside an old one",
-      async () => (await write(late)) === 200,
-    );
-    await early.kill("SIGTERM");
-    early.program = NOW;
-    await early.start();
-    for (const agent of [early, late]) await registerChecked(agent);
     await assertServing([early, late]);
   });
 });
@@ -94,7 +56,7 @@ async function visit({ apiAddress }: Endpoint, bytes: number): Promise<void> {
       digestBytesMax: 2_000,
       nodeName: randomUUID().padEnd(bytes, "v"),
     },
-    { apiAddress: "127.0.0.1:10001", version: OLD.version, raft: undefined },
+    { apiAddress: "127.0.0.1:10001", version: LAST_RELEASE.version, raft: undefined },
   );
   try {
     await eventually("a seed answers", () => gossip.service.members().length > 1);

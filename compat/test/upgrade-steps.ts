@@ -41,17 +41,6 @@ async function registerUrls({ apiAddress }: Endpoint): Promise<string> {
   return `${answer.status} ${await answer.text()}`;
 }
 
-export async function assertUrlIsRefused(nodes: readonly Endpoint[]): Promise<void> {
-  for (const node of nodes) {
-    // An agent may still be looking for a member after a restart.
-    const answer = await eventually("the node has judged it", async () => {
-      const told = await registerUrls(node);
-      return !/^50[34]/.test(told) && told;
-    });
-    assert.match(String(answer), /^409 .*"http:\/\/localhost", needs state level 13/);
-  }
-}
-
 /** What only this build can register must reach an old agent, and an old client, unchanged. */
 export async function assertUrlIsServed(
   agent: Endpoint,

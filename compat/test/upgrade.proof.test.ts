@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { eventually } from "@caucus/base/testing";
-import { buildRelease, programOf, RELEASES, type Release, whyMissing } from "@caucus/cli/internal";
+import { buildRelease, LAST_RELEASE, programOf, whyMissing } from "@caucus/cli/internal";
 import {
   ask,
   clusterView,
@@ -13,26 +13,24 @@ import {
   withCluster,
 } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
-import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "@caucus/kv";
+import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { ROOT, run } from "../src/releases.ts";
 import {
   assertDeletesRange,
   assertRegistryIsWhole,
-  assertUrlIsRefused,
   assertUrlIsServed,
   registerChecked,
   replace,
   startAgent,
 } from "./upgrade-steps.ts";
 
-const release = RELEASES.at(-1) as Release;
-const { version } = release;
-const skip = await whyMissing(release);
+const { version } = LAST_RELEASE;
+const skip = await whyMissing(LAST_RELEASE);
 
 test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails no request`, {
   skip,
 }, async (t) => {
-  const old = await buildRelease(t, release);
+  const old = await buildRelease(t, LAST_RELEASE);
   const oldClient = await import(
     pathToFileURL(join(old, "packages/client/dist/src/index.js")).href
   );
@@ -67,9 +65,6 @@ test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails n
           assert.equal(await askConsul(node, `kv/held?acquire=${ID}`), "true");
         await Promise.all(loads.map((load) => load.goesOn()));
         await assertDeletesRange(oldAgent, `range-${step}/`);
-        // Until the last step, an old member or the hold keeps the level down.
-        const asked = program === now ? [agent, cluster.node(label)] : [agent];
-        if (step < 8 && oldLevel < STATE_LEVEL.textAddresses) await assertUrlIsRefused(asked);
         if (step === 2) await assertIsHeld(cluster, oldLevel, old);
       }
       await eventually("the state level has risen", async () => {

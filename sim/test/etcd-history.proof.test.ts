@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { setDelays, whyMissing } from "@caucus/cli/internal";
+import { LAST_RELEASE, setDelays, whyMissing } from "@caucus/cli/internal";
 import { setFaults } from "@caucus/cli/testing";
 import { EARLY_COMMIT_MUTANTS } from "../src/raft/early-commit-mutants.ts";
 import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
 import { checkEtcdHistory, refuteEtcdHistory, type Scene } from "./etcd-history.ts";
-import { checkMixedHistory, LAST_RELEASE } from "./mixed-history.ts";
+import { checkMixedHistory } from "./mixed-history.ts";
 import { CUT_LINKS, DELAY_MS_MAX, FAULTS, type Fault, unevenFollowers } from "./real-faults.ts";
 
 const skip = await whyMissing(LAST_RELEASE);

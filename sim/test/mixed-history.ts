@@ -2,19 +2,10 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import {
-  buildRelease,
-  CAUCUS_BIN,
-  programOf,
-  RELEASES,
-  type Release,
-  setDelays,
-} from "@caucus/cli/internal";
+import { buildRelease, CAUCUS_BIN, LAST_RELEASE, programOf, setDelays } from "@caucus/cli/internal";
 import { ask, type NodeProcess, type ProcessCluster } from "@caucus/cli/testing";
 import { checkEtcdHistory } from "./etcd-history.ts";
 import { DELAY_MS_MAX, type Fault } from "./real-faults.ts";
-
-export const LAST_RELEASE = RELEASES.at(-1) as Release;
 
 /** This build runs on one member or on two, and either build leads. */
 export const MIXTURES = 4;

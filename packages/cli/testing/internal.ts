@@ -8,7 +8,14 @@ export { NODE_SCHEMA, resolveAgentSettings } from "@caucus/daemon/internal/optio
 export { commandLine } from "../src/commands/local/node-pid.ts";
 export { CAUCUS_BIN, gone, isAlive, startCaucus } from "./caucus-process.ts";
 export { type Lags, setDelays, setLags } from "./machine-faults.ts";
-export { buildRelease, programOf, RELEASES, type Release, whyMissing } from "./releases.ts";
+export {
+  buildRelease,
+  LAST_RELEASE,
+  programOf,
+  RELEASES,
+  type Release,
+  whyMissing,
+} from "./releases.ts";
 export { type Ran, runCommand } from "./run-command.ts";
 export { scratchFolder } from "./scratch-node.ts";
 export { endpointsOf, waitersAre, withClient } from "./served-client.ts";

@@ -11,7 +11,10 @@ export interface Release {
   readonly commit: string;
 }
 
-/** Oldest first. */
+/** Programs and nodes of this release work with this tree. */
+export const LAST_RELEASE: Release = { version: "0.9.0", commit: "5ec8e266" };
+
+/** Oldest first. The data of each opens in this tree. */
 export const RELEASES: readonly Release[] = [
   { version: "0.1.0", commit: "6956978" },
   { version: "0.2.0", commit: "33349d48" },
@@ -21,6 +24,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.6.0", commit: "7e3a5dc4" },
   { version: "0.7.0", commit: "a29fe2c0" },
   { version: "0.8.0", commit: "4009717e" },
+  LAST_RELEASE,
 ];
 
 const ROOT = resolve(import.meta.dirname, "../../../..");

@@ -1,4 +1,0 @@
-import { RELEASES } from "@caucus/cli/internal";
-import { testExamples } from "./release-examples.ts";
-
-for (const { version } of RELEASES) testExamples(version, "compile and run");
