@@ -6,26 +6,22 @@ import { ProcessCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 import { run } from "../testing/programs.ts";
+import { recipesOf } from "./recipes.ts";
 import { withPrograms } from "./stage.ts";
-
-const PAGE = readFileSync(
-  new URL("../../../docs/reference/certificates.md", import.meta.url),
-  "utf8",
-);
 
 test(
   "a node accepts the client certificate that the manual's commands issue",
   withPrograms(["bash", "openssl"], async (stage) => {
-    const commands = PAGE.replaceAll("\\\n", "").match(/^openssl .*/gm) ?? [];
+    const commands = recipesOf("reference/certificates.md", "Issuing a client certificate").slice(
+      0,
+      2,
+    );
     // LibreSSL's default configuration adds no extensions, unlike that of OpenSSL.
     const bare = await stage.write("openssl.cnf", "[req]\ndistinguished_name = name\n[name]\n");
-    await run(
-      "bash",
-      "-ec",
-      ['cd "$0"; export OPENSSL_CONF=$1', ...commands].join("\n"),
-      stage.folder,
-      bare,
-    );
+    const paste = (block: string): Promise<string> =>
+      run("bash", "-c", `cd "$0"; export OPENSSL_CONF=$1\n${block}`, stage.folder, bare);
+    for (const block of commands) await paste(block);
+    await assert.rejects(paste(commands[0] ?? ""), "a second paste would replace the CA");
     const flags = ["--client-ca-file", join(stage.folder, "clients.pem")];
     const cluster = await ProcessCluster.start({ size: 1, secret: createSecret(), flags });
     stage.defer(() => cluster.stop());

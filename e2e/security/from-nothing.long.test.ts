@@ -13,7 +13,7 @@ test("the commands at the top of the guide lead from nothing to three secured no
   const ports = await freePorts(3);
   const blocks = readFileSync(GUIDE, "utf8").match(/(?<=^```sh\n).*?(?=^```)/gms) ?? [];
   const commands = blocks
-    .slice(0, 3)
+    .slice(0, 4)
     .join("")
     .replace(/:1000([123])/g, (_, label) => `:${ports[label - 1]}`);
   const directory = mkdtempSync(join(tmpdir(), "caucus-from-nothing-"));

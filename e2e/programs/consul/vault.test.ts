@@ -5,8 +5,8 @@ import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
 import { ProcessCluster } from "@caucus/cli/testing";
 import { shell, startExample } from "../example.ts";
+import { runRecipe } from "../recipes.ts";
 import { call, START_MS_MAX, stop, withPrograms } from "../stage.ts";
-import { runRecipe } from "../undo-recipe.ts";
 import { initialize, startVault } from "../vault.ts";
 import { startConsul } from "./consul-stage.ts";
 

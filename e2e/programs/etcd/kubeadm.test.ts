@@ -6,8 +6,8 @@ import { eventually } from "@caucus/base/testing";
 import type { CaucusProcess } from "@caucus/cli/testing";
 import { finish, hasSaid } from "../../etcd/following.ts";
 import { needsRoot } from "../../testing/programs.ts";
+import { recipesOf } from "../recipes.ts";
 import { START_MS_MAX, stop, withPrograms } from "../stage.ts";
-import { recipesOf } from "../undo-recipe.ts";
 import { Machine } from "./kubeadm-machines.ts";
 
 const PROGRAMS = [

@@ -7,8 +7,8 @@ import { compareTexts } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
 import type { Example } from "../example.ts";
+import { runRecipe } from "../recipes.ts";
 import { START_MS_MAX, type Stage } from "../stage.ts";
-import { runRecipe } from "../undo-recipe.ts";
 
 type Kubectl = (line: string) => Promise<string>;
 
