@@ -96,11 +96,6 @@ test("the secret comes from the file, else from the variable, else from systemd"
   }
 });
 
-test("a secret file that everybody can read is a warning with the line that mends it", async () => {
-  const path = await fileOf("open", SECRET.reveal(), 0o644);
-  assert.ok((await start(["--secret-file", path])).warnings[0]?.endsWith(`chmod 600 ${path}`));
-});
-
 test("a secret is refused as an argument and in place of a path, and is never shown", async () => {
   const line = SECRET.reveal();
   for (const [argv, environment, expected] of [

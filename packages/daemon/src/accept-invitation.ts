@@ -1,9 +1,9 @@
 /** The new member's side of an invitation. */
+
 import { existsSync } from "node:fs";
-import { open, rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
 import type { RedeemedBody } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
+import { saveWhole } from "@caucus/base/internal/files";
 import { readSmallFile, systemCode } from "@caucus/cli-base/internal";
 import { askNodes } from "@caucus/cli-base/internal/client";
 import { nodeTransport } from "@caucus/client";
@@ -49,20 +49,9 @@ async function redeem({ api, authority, code }: Invitation): Promise<string> {
 
 /** Opens the file before it asks for the content, so that a wrong path costs no invitation. */
 async function writeDurably(path: string, content: () => Promise<string>): Promise<void> {
-  const unfinished = `${path}.${crypto.randomUUID()}`;
-  const file = await open(unfinished, "wx", 0o600).catch((cause: unknown) => {
+  await saveWhole(path, async (file) => file.writeFile(await content())).catch((cause: unknown) => {
+    if (cause instanceof CaucusError || systemCode(cause) === undefined) throw cause;
     const message = `${path} can't be written (${systemCode(cause)})`;
     throw new CaucusError("invalid_argument", message, { cause });
   });
-  try {
-    await file.writeFile(await content());
-    await file.sync();
-    await rename(unfinished, path);
-  } finally {
-    await file.close();
-    await rm(unfinished, { force: true });
-  }
-  if (process.platform === "win32") return;
-  const directory = await open(dirname(path));
-  await directory.sync().finally(() => directory.close());
 }

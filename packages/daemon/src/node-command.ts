@@ -28,6 +28,7 @@ import {
 } from "@caucus/cli-base/internal/process";
 import { AGENT_NOTICE } from "@caucus/node";
 import { tuneCompiler } from "./compiler-tiers.ts";
+import { keepGivenFiles } from "./given-files.ts";
 import { runGossipDemo } from "./gossip-demo.ts";
 import { runtimeWarnings } from "./machine/engine-warnings.ts";
 import { resolveAgentSettings, resolveMemberSettings } from "./options/member-settings.ts";
@@ -123,6 +124,7 @@ async function runNode(
       plan = planOf(await invited(flags, flags.invitationFile), context, starters, logger);
     const { addresses, hosts } = plan;
     const { environment } = context;
+    await keepGivenFiles(flags, environment, logger, ended);
     const protection = await startSecurity({
       flags,
       environment,

@@ -1,8 +1,9 @@
 /** Opens the audit log of a member, and keeps its head in the cluster. */
+
 import { dirname } from "node:path";
 import { CaucusError, type Logger } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
-import { makeDirectory } from "@caucus/cli-base/internal";
+import { makeDirectory } from "@caucus/base/internal/files";
 import type { RunningNode } from "@caucus/node";
 import {
   AuditLog,
@@ -38,7 +39,7 @@ export async function startAudit(
     );
   };
   try {
-    makeDirectory(dirname(options.file));
+    await makeDirectory(dirname(options.file));
   } catch (cause) {
     const message = `can't use the audit log ${options.file}: ${CaucusError.from(cause).message}`;
     throw new CaucusError("invalid_argument", withDenial(message, cause));

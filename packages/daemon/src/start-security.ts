@@ -1,9 +1,7 @@
 /** Secures a node if it has a secret, and keeps one without a secret from facing a network. */
 
-import { stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, isLoopback, type Logger, parseAddress } from "@caucus/base";
-import { shellWord } from "@caucus/base/internal";
 import { resolveHost } from "@caucus/base/resolve-host";
 import {
   type Environment,
@@ -63,7 +61,6 @@ export async function startSecurity(start: SecurityStart): Promise<Protection> {
   }
   if (flags.insecure)
     throw invalid("--insecure is for nodes without a secret, and this one has one");
-  if (source?.kind === "file") await warnIfReadable(source.path, logger);
   const mode = flags.securityMode;
   if (flags.clientCertAuth && mode === "mixed")
     throw invalid(
@@ -145,15 +142,6 @@ export async function firstBeyondLoopback(
     if (!ips.every(isLoopback)) return address;
   }
   return undefined;
-}
-
-/** A group may read it: that is how Kubernetes passes a Secret to a user other than root. */
-async function warnIfReadable(path: string, logger: Logger): Promise<void> {
-  const { mode } = await stat(path);
-  if (process.platform === "win32" || (mode & 0o006) === 0) return;
-  logger.warn(
-    `the secret is open to every user of this machine; run: chmod 600 ${shellWord(path)}`,
-  );
 }
 
 /** Runs `work` now, and again `pauseMs` after each run. */

@@ -1,5 +1,6 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
+export { saveWhole } from "@caucus/base/internal/files";
 export { DEFAULT_RETENTION, readOrigins } from "@caucus/kv";
 export {
   ETCD_RETENTION,
@@ -35,7 +36,7 @@ export type { RequestContext } from "./api/request-context.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
-export { copyBackup, saveBackup, saveWhole } from "./backup/backup-file.ts";
+export { copyBackup, saveBackup } from "./backup/backup-file.ts";
 export { asConsulArchive } from "./backup/consul-archive.ts";
 export { type BackupState, withBackupState } from "./backup/open-backup.ts";
 export {

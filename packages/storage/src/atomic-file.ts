@@ -1,5 +1,6 @@
-import { mkdir, open, rename, stat, writeFile } from "node:fs/promises";
+import { open, rename, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { syncDirectory } from "@caucus/base/internal/files";
 
 /** Replaces a file atomically: after a crash, it has either the old content or the new. */
 export async function replaceFile(
@@ -29,46 +30,6 @@ export async function keepFile(path: string, chunks: Iterable<string>): Promise<
 function isThere(path: string): Promise<boolean> {
   return stat(path).then(
     () => true,
-    () => false,
-  );
-}
-
-/** Makes created, renamed and removed entries of a directory durable. */
-export async function syncDirectory(path: string): Promise<void> {
-  // Windows refuses to sync a directory. NTFS records these changes in its journal.
-  if (process.platform === "win32") return;
-  const directory = await open(path, "r");
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
-}
-
-/** Only the owner may read a member's data. */
-const MODE = 0o700;
-
-/**
- * Creates a directory and any missing parents. Does not use the `recursive` option of `mkdir`,
- * which never returns if a file system such as /proc reports "not found" for a new name.
- */
-export async function makeDirectory(path: string): Promise<void> {
-  // Asked first, because another process may create the parent just after the attempt has failed.
-  const hadParent = await isDirectory(dirname(path));
-  try {
-    await mkdir(path, MODE);
-  } catch (thrown) {
-    if (await isDirectory(path)) return;
-    const isParentMissing = (thrown as NodeJS.ErrnoException).code === "ENOENT";
-    if (!isParentMissing || hadParent) throw thrown;
-    await makeDirectory(dirname(path));
-    await makeDirectory(path);
-  }
-}
-
-async function isDirectory(path: string): Promise<boolean> {
-  return await stat(path).then(
-    (found) => found.isDirectory(),
     () => false,
   );
 }

@@ -1,4 +1,4 @@
-export { makeDirectory, syncDirectory } from "./atomic-file.ts";
+export { makeDirectory, syncDirectory } from "@caucus/base/internal/files";
 export { divergedAdvice, forgetfulAdvice } from "./data-directory.ts";
 export { discardStorage } from "./database/discard-data.ts";
 export { engineOf } from "./database/engines.ts";

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { mkdir, rename, rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { makeDirectory, syncDirectory } from "./atomic-file.ts";
+import { makeDirectory, syncDirectory } from "@caucus/base/internal/files";
 import { dataDirectory } from "./data-directory.ts";
 import { openStorage, type StorageOptions } from "./database/open-storage.ts";
 import { readIdentityFile } from "./identity-file.ts";
@@ -52,7 +52,6 @@ export async function createStorage<Result>(
     throw thrown;
   });
   await unstage(directory);
-  for (const folder of created) await syncDirectory(dirname(folder));
   return result;
 }
 

@@ -31,6 +31,8 @@ export interface CommandContext {
 
 /** Standard output, for text or raw bytes. */
 export interface ByteSink extends TextSink {
+  /** The descriptor, if the output goes to a regular file. */
+  readonly file?: number;
   /** `done` is called when the chunk has been taken, or with an error if the reader has gone. */
   write(chunk: string | Uint8Array, done?: (error?: Error | null) => void): unknown;
 }

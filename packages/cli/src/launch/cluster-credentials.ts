@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { saveText } from "@caucus/base/internal/files";
 import { readSmallFile } from "@caucus/cli-base/internal";
 import type { Client } from "@caucus/client";
 
 const TOKEN_TTL_MS: number = 7 * 86_400_000;
-export const PRIVATE = { mode: 0o600 } as const;
 
 /** What other clients and nodes need to reach a secured cluster. The files go with the cluster. */
 export interface ClusterCredentials {
@@ -24,7 +24,7 @@ export async function createSecretFiles(
 ): Promise<Omit<ClusterCredentials, "token">> {
   const { authorityBundle, createSecret, parseSecretRing } = await import("@caucus/security");
   const [secretFile, caFile] = [join(folder, "secret"), join(folder, "ca.pem")];
-  if (!existsSync(secretFile)) await writeFile(secretFile, `${createSecret().reveal()}\n`, PRIVATE);
+  if (!existsSync(secretFile)) await saveText(secretFile, `${createSecret().reveal()}\n`);
   const ca = await authorityBundle(parseSecretRing(await readSmallFile(secretFile), secretFile));
   await writeFile(caFile, ca);
   return { ca, caFile, secretFile };

@@ -1,9 +1,6 @@
-import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { syncDirectory } from "@caucus/storage";
+import { saveWhole } from "@caucus/base/internal/files";
 import { type BackupSummary, readBackup } from "./read-backup.ts";
 
 /** Passes a backup on to `write`, and verifies it on the way. */
@@ -35,24 +32,4 @@ export function saveBackup(
     });
     return summary;
   });
-}
-
-/** `fill` writes and syncs a new file at `part`, which only its owner can read. That becomes `path`, or is removed. */
-export async function saveWhole<Result>(
-  path: string,
-  fill: (file: FileHandle, part: string) => Promise<Result>,
-): Promise<Result> {
-  // Two runs may overlap, as those of cron do.
-  const part = `${path}.${randomBytes(4).toString("hex")}.part`;
-  const file = await open(part, "wx", 0o600);
-  try {
-    const result = await fill(file, part);
-    await file.close();
-    await rename(part, path);
-    await syncDirectory(dirname(path));
-    return result;
-  } finally {
-    await file.close();
-    await rm(part, { force: true });
-  }
 }

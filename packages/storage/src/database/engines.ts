@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { makeDirectory } from "../atomic-file.ts";
+import { makeDirectory } from "@caucus/base/internal/files";
 import { type DataDirectory, dataDirectory, inUse } from "../data-directory.ts";
 import type { EngineChoice, EngineName } from "../ports.ts";
 import { missingFlags, requireProcessor } from "../rocksdb/processor.ts";

@@ -1,15 +1,15 @@
 /** `caucus profile set|list|delete`. */
 
-import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
+import { makeDirectory, saveText } from "@caucus/base/internal/files";
 import {
   type CliCommand,
   defineCommand,
   defineCommandGroup,
   ExitError,
   jsonText,
-  makeDirectory,
   print,
   tableText,
 } from "@caucus/cli-base/internal";
@@ -45,7 +45,7 @@ const SET = defineCommand({
     const { endpoint, timeoutMs, token } = flags;
     await clientOf({ ...options, endpoint, timeoutMs, token }).retention();
     const profile = { ...options, endpoint: endpoint.join() };
-    save(path, jsonText(profile));
+    await save(path, jsonText(profile));
     print(
       context,
       flags,
@@ -56,11 +56,10 @@ const SET = defineCommand({
   },
 });
 
-function save(path: string, text: string): void {
+async function save(path: string, text: string): Promise<void> {
   try {
-    makeDirectory(dirname(path));
-    writeFileSync(`${path}.${process.pid}`, text, { mode: 0o600, flag: "wx" });
-    renameSync(`${path}.${process.pid}`, path);
+    await makeDirectory(dirname(path));
+    await saveText(path, text);
   } catch (thrown) {
     throw new ExitError("failure", `can't save the profile: ${CaucusError.from(thrown).message}`);
   }

@@ -1,12 +1,15 @@
 /** `caucus auth token create|list|revoke`. */
 
+import { apiJson } from "@caucus/base";
 import {
   type CliCommand,
   defineCommand,
   defineCommandGroup,
   ExitError,
+  jsonText,
   print,
   tableText,
+  withPrivateOutput,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
@@ -17,7 +20,7 @@ const CREATE = defineChange({
   name: "auth token create",
   summary: "creates a token, and prints it",
   about: [
-    "Prints only the token, so that you can send it to a file: (umask 077; caucus auth token create app --roles writer > app.token). The cluster keeps only its hash.",
+    "Prints only the token, so that you can send it to a file, which becomes private: caucus auth token create app --roles writer > app.token. The cluster keeps only its hash.",
   ],
   positionals: [
     {
@@ -44,8 +47,11 @@ const CREATE = defineChange({
   },
   async run(flags, context, [name = ""]) {
     const wanted = { name, roles: namesIn(flags.roles), ttlMs: ttlOf(flags.ttl) };
-    const created = await clientOf(flags).auth.createToken(wanted);
-    print(context, flags, created, created.token);
+    const created = await withPrivateOutput(context.stdout, async (write) => {
+      const made = await clientOf(flags).auth.createToken(wanted);
+      await write(flags.json ? jsonText(apiJson(made)) : `${made.token}\n`);
+      return made;
+    });
     if (context.stderr.isTTY) {
       context.stderr.write(
         `caucus: token ${created.id}; expires: ${dateText(created.expiresAtMs)}\n`,

@@ -14,6 +14,7 @@ import {
   isDiskFull,
   print,
   tableText,
+  withPrivateOutput,
   withProgress,
   withTemporaryFolder,
 } from "@caucus/cli-base/internal";
@@ -111,9 +112,7 @@ export const BACKUP_COMMAND: CliCommand = defineCommand({
       file === "-"
         ? toOutput(download(), context.stdout)
         : interruptible((signal) => saveBackup(download(signal), targetOf(file), signal));
-    const summary = await saving.catch((thrown) =>
-      unwritable(file === "-" ? "the output" : file, thrown),
-    );
+    const summary = await saving.catch((thrown) => unwritable(file, thrown));
     const stdout =
       file === "-"
         ? { write: (text: unknown) => context.stderr.write(String(text)) }
@@ -151,13 +150,7 @@ function targetOf(file: string): string {
 function toOutput(source: AsyncIterable<Uint8Array>, stdout: ByteSink): Promise<BackupSummary> {
   if (stdout.isTTY === true)
     throw new ExitError("usage", "a backup is not text: name a FILE, or redirect the output");
-  return copyBackup(
-    source,
-    (bytes) =>
-      new Promise((resolve, reject) =>
-        stdout.write(bytes, (error) => (error ? reject(error) : resolve())),
-      ),
-  );
+  return withPrivateOutput(stdout, (write) => copyBackup(source, write));
 }
 
 function unwritable(what: string, thrown: unknown): never {

@@ -1,7 +1,7 @@
 /** `caucus demo`: a cluster of three processes in one terminal. None of them outlives the demo. */
 
-import { writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { makeDirectory, saveText } from "@caucus/base/internal/files";
 import {
   type AnySchema,
   type CliCommand,
@@ -12,13 +12,12 @@ import {
   type ExitName,
   type FlagsOf,
   forDemos,
-  makeDirectory,
   withoutOwnVariables,
 } from "@caucus/cli-base/internal";
 import { watchStopSignals } from "@caucus/cli-base/internal/process";
 import { LOG_SCHEMA } from "@caucus/daemon/internal/options";
 import { argumentsOf, clientFor, type StartNodeOptions } from "../../launch/child-node.ts";
-import { createAdminToken, createSecretFiles, PRIVATE } from "../../launch/cluster-credentials.ts";
+import { createAdminToken, createSecretFiles } from "../../launch/cluster-credentials.ts";
 import { describeExit, type NodeExit, spawnNode } from "../../launch/spawn-node.ts";
 import { NodeHome } from "../../launch/start-node.ts";
 import { waitFor, whyNotReady } from "../../launch/waiting.ts";
@@ -211,7 +210,7 @@ function nodeOptions(
 }
 
 async function createDemoFiles(dataDir: string): Promise<DemoFiles> {
-  makeDirectory(dataDir);
+  await makeDirectory(dataDir);
   const [tokenFile, headerFile] = [join(dataDir, "token"), join(dataDir, "header")];
   return { ...(await createSecretFiles(dataDir)), tokenFile, headerFile };
 }
@@ -221,6 +220,6 @@ async function writeToken(endpoints: readonly string[], files: DemoFiles): Promi
     endpoints.map((endpoint) => clientFor([endpoint], files)),
     "demo",
   );
-  await writeFile(files.tokenFile, `${token}\n`, PRIVATE);
-  await writeFile(files.headerFile, `Authorization: Bearer ${token}\n`, PRIVATE);
+  await saveText(files.tokenFile, `${token}\n`);
+  await saveText(files.headerFile, `Authorization: Bearer ${token}\n`);
 }

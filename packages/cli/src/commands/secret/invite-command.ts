@@ -1,5 +1,5 @@
 import type { InvitationBody } from "@caucus/api";
-import { type CliCommand, jsonText } from "@caucus/cli-base/internal";
+import { type CliCommand, jsonText, withPrivateOutput } from "@caucus/cli-base/internal";
 import { accessOptions, askNodes, CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
 import { defineChange } from "../client/fence.ts";
 
@@ -21,8 +21,14 @@ export const INVITE_COMMAND: CliCommand = defineChange({
   async run(flags, { stderr, stdout }) {
     const { endpoint, timeoutMs, ttlMs } = flags;
     const request = { path: "/api/auth/invitations", body: { ttl_ms: ttlMs }, timeoutMs };
-    const made = await askNodes<InvitationBody>(endpoint, { ...request, ...accessOptions(flags) });
-    stdout.write(flags.json ? jsonText(made) : `${made.invitation}\n`);
+    const made = await withPrivateOutput(stdout, async (write) => {
+      const body = await askNodes<InvitationBody>(endpoint, {
+        ...request,
+        ...accessOptions(flags),
+      });
+      await write(flags.json ? jsonText(body) : `${body.invitation}\n`);
+      return body;
+    });
     if (!flags.json)
       stderr.write(
         `Invitation ${made.id} works once, until ${new Date(made.expires_at_ms).toISOString()}.\n`,

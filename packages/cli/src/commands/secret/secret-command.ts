@@ -9,6 +9,7 @@ import {
   readSecretRing,
   SECRET_SCHEMA,
   type SecretFlags,
+  withPrivateOutput,
 } from "@caucus/cli-base/internal";
 import { authorityBundle, authorityPin, createSecret, type SecretRing } from "@caucus/security";
 import { SECRET_STATUS_COMMAND } from "./secret-status-command.ts";
@@ -17,11 +18,11 @@ const CREATE_COMMAND: CliCommand = defineCommand({
   name: "secret create",
   summary: "prints a new secret for a cluster",
   about: [
-    "Prints one line. Put it into a file that only the nodes' user can read, and give that to every member with --secret-file. Whoever has the secret can do everything in the cluster.",
+    "Prints one line. Redirect it to a file, which becomes private, and give that to every member with --secret-file. Whoever has the secret can do everything in the cluster.",
   ],
   schema: {},
   async run(_flags, { stdout }) {
-    stdout.write(`${createSecret().reveal()}\n`);
+    await withPrivateOutput(stdout, (write) => write(`${createSecret().reveal()}\n`));
     return "ok";
   },
 });
@@ -35,8 +36,8 @@ const AGENT_COMMAND: CliCommand = defineCommand({
   schema: SECRET_SCHEMA,
   async run(flags, { environment, stdout }) {
     const ring = await requireRing(flags, environment);
-    for (const secret of ring)
-      stdout.write(`${(secret.kind === "agent" ? secret : secret.agent).reveal()}\n`);
+    const lines = ring.map((one) => `${(one.kind === "agent" ? one : one.agent).reveal()}\n`);
+    await withPrivateOutput(stdout, (write) => write(lines.join("")));
     return "ok";
   },
 });

@@ -12,6 +12,7 @@ import {
   type FlagsOf,
   keysText,
   printLines,
+  withPrivateOutput,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { chunksOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
@@ -116,7 +117,10 @@ export const REVERT: CliCommand = defineCommand({
     checkFlags(flags, prefixes);
     const selections = selectionsOf(prefixes, flags.exact);
     const connected = await connect(flags);
-    return interruptible((signal) => revert({ flags, context, selections, signal, ...connected }));
+    // The steps show old and new values.
+    return withPrivateOutput(context.stdout, () =>
+      interruptible((signal) => revert({ flags, context, selections, signal, ...connected })),
+    );
   },
 });
 

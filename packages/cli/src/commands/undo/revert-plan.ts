@@ -2,11 +2,13 @@
  * The plan of a revert on disk: a private folder with its steps, one in each line, and a small file that
  * says how far they have come. The steps hold their values, so no compaction can stop a revert half way.
  */
+
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { mkdir, mkdtemp, open, rename, rm, stat } from "node:fs/promises";
+import { mkdtemp, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { CaucusError } from "@caucus/base";
+import { makeDirectory, saveWhole, syncDirectory } from "@caucus/base/internal/files";
 import {
   type Environment,
   ExitError,
@@ -95,7 +97,7 @@ export class RevertPlan {
     head: PlanHead,
     steps: AsyncIterable<Step>,
   ): Promise<RevertPlan> {
-    const folder = await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+    const folder = await makeDirectory(dirname(path))
       .then(() => mkdtemp(join(dirname(path), `${DRAFT}${basename(path)}-`)))
       .catch((thrown: unknown) => cannotWrite(path, thrown));
     const counts = { create: 0, overwrite: 0, delete: 0, leave: 0 };
@@ -187,13 +189,12 @@ export class RevertPlan {
       );
     });
     this.#path = path;
+    await syncDirectory(dirname(path));
   }
 
   async save(progress: Progress): Promise<void> {
     this.#state = { ...this.#state, ...progress };
-    const file = join(this.#path, STATE_FILE);
-    await writePrivate(`${file}.new`, [JSON.stringify(this.#state)]);
-    await rename(`${file}.new`, file);
+    await writePrivate(join(this.#path, STATE_FILE), [JSON.stringify(this.#state)]);
   }
 
   /** Moves the plan to where no revert finds it, and returns the path of its steps. */
@@ -228,14 +229,13 @@ async function writePrivate(
   path: string,
   pieces: AsyncIterable<string> | Iterable<string>,
 ): Promise<void> {
-  const fail = (thrown: unknown): never => cannotWrite(path, thrown);
-  const file = await open(path, "w", 0o600).catch(fail);
-  try {
-    for await (const piece of pieces) await file.writeFile(piece).catch(fail);
-    await file.sync().catch(fail);
-  } finally {
-    await file.close();
-  }
+  await saveWhole(path, async (file) => {
+    for await (const piece of pieces) await file.writeFile(piece);
+  }).catch((thrown: unknown) => {
+    // Other errors come from the cluster or the backup that gives the pieces.
+    if (!(thrown instanceof Error && "syscall" in thrown)) throw thrown;
+    cannotWrite(path, thrown);
+  });
 }
 
 function cannotWrite(path: string, thrown: unknown): never {
