@@ -1,4 +1,4 @@
-/** Commands that succeed, but not at what their user meant, say so. Their exit codes stay. */
+/** A command that would not do what its user meant fails, and names the other way. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -10,7 +10,7 @@ import { clusterView, RegistryCluster, withCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { ConsulApi } from "../consul/consul-api.ts";
 
-test("a prefix and a permission that are spelled as the other cause a warning", async (t) => {
+test("a prefix and a permission that are spelled as the other are refused", async (t) => {
   await using cluster = await RegistryCluster.start({ secret: createSecret() });
   const asRoot = [
     `--endpoint=https://${cluster.members.node(1).apiAddress}`,
@@ -18,25 +18,34 @@ test("a prefix and a permission that are spelled as the other cause a warning", 
   ];
   const run = (line: string) => runCommand([...line.split(" "), ...asRoot]);
   await eventually("a key", () => cluster.caucus("kv", "put", "app/a", "1"));
-  for (const line of [
-    "auth quota set app/* --keys-max 2",
+  const lines = [
     "auth quota delete app/*",
+    "auth quota set app/* --keys-max 2",
     "auth can read app/* --prefix",
-    "export --prefix app/*",
     "kv list app/*",
+    "kv list app/*/config",
     "kv usage app/*",
     "kv changes app/*",
+    "kv diff app/* --since 1",
     "kv delete app/* --prefix",
+    "kv delete app/* --prefix --in-pieces",
     "service list --prefix app/*",
-  ]) {
+  ];
+  for (const line of [...lines, "kv watch app/*"]) {
     const { code, err } = await run(line);
-    assert.match(`${code} ${err}`, /^0 caucus: warning: the \* in .* did you mean "app\/"\?/, line);
+    assert.match(`${code} ${err}`, /^2 .* no wildcards; did you mean "app\/"\? \(--literal/, line);
   }
-  assert.match((await run("export --prefix /app/")).err, /no key is exported for the prefix/);
+  for (const line of lines) assert.equal((await run(`${line} --literal`)).code, 0, line);
+  for (const prefix of ["app/*", "ap/"]) {
+    const { code, err } = await run(`kv revert ${prefix} --to 1 --plan-dir ${scratchFolder(t)}`);
+    assert.match(`${code} ${err}`, /^2 .*no key begins with/);
+  }
   assert.equal((await run("kv get app/a")).code, 0);
   for (const line of ["kv put app/* 1", "kv changes app/* --exact", "auth role set a read=app/*"])
-    assert.doesNotMatch((await run(line)).err, /warning/, line);
+    assert.equal((await run(line)).code, 0, line);
   assert.match((await run("kv list app/* --keys-only")).out, /^app\/\*\n$/);
+  assert.match((await run("kv delete app/* --prefix")).out, /keys deleted: 1/);
+  assert.equal((await run("auth quota delete app/*")).code, 0);
   assert.match((await run("auth role set b read=app/")).err, /only the one key.*'read=app\/\*'/);
 
   assert.equal((await run("auth user set cert:app --disabled")).err, "");

@@ -62,8 +62,10 @@ const FORMS: Readonly<Record<string, readonly string[]>> = {
 /** These take locks of their own, examine the machine, or need a registry or a secret, and are tested with processes. */
 const ELSEWHERE = ["lock", "elect", "doctor", "service", "auth user passwords"];
 
-/** Flags that act only on what the recorder refuses, or on a file. */
+/** Flags that act only on what the recorder refuses, on a file, or on a prefix with a `*`. */
 const UNSEEN = [
+  ...["list", "watch", "changes", "diff", "usage"].map((word) => `kv ${word} --literal`),
+  ...["set", "delete"].map((word) => `auth quota ${word} --literal`),
   "lease keep-alive --once",
   "cluster add --no-wait",
   "kv revert --controllers-stopped",

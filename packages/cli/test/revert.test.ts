@@ -189,7 +189,7 @@ test("--exact and several prefixes select keys, and a prefix without keys is nam
     for (const key of ["app", "b/1", "b/c/1", "d/1"]) await client.write(key, "old");
     for (const key of ["app", "app-dev/new", "b/1", "b/c/1", "d/1"]) await client.write(key, "new");
     const spoiled = await contents(client);
-    for (const line of ["revert /app/ --to 5", "diff app/* --since 5"])
+    for (const line of ["revert /app/ --to 5", "diff /app/ --since 5"])
       assert.match((await kv(line)).err, /no key begins with ".+", then or now/);
     const unquoted = await kv("revert b/ --to 5 14:05 --yes");
     assert.deepEqual([unquoted.code, await contents(client)], [2, spoiled]);

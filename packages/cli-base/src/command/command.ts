@@ -2,6 +2,7 @@
 
 import { CaucusError, printable } from "@caucus/base";
 import { accessLayer } from "../client/access-layers.ts";
+import { refuseGuessedVariables } from "../client/guessed-variables.ts";
 import { describeSource, type Layer, type Sources, unwrap } from "../options/layers.ts";
 import { type Positional, parseOptions } from "../options/option-parser.ts";
 import { checkRules } from "../options/option-rules.ts";
@@ -16,7 +17,6 @@ import { type Environment, readEnvironment } from "../options/read-environment.t
 import type { TextSink } from "../output/console-logger.ts";
 import { type Exit, ExitError, exitNameOf } from "./exit-codes.ts";
 import { type CommandHelp, commandText } from "./help-text.ts";
-import { likelySlips } from "./likely-slips.ts";
 
 /**
  * The parts of the process that a command may use. Only `main` passes those of the real process.
@@ -112,8 +112,7 @@ export function defineCommand<const Schema extends AnySchema>(
           try {
             if (options.check === undefined) checkRules(options.schema, parsed.values);
             else options.check(parsed.values);
-            for (const slip of likelySlips(help.positionals, parsed, context.environment))
-              warn(context, slip);
+            refuseGuessedVariables(parsed.sources, context.environment);
             return await options.run(parsed.values, context, parsed.positionals, parsed.sources);
           } catch (thrown) {
             throw withOrigins(withHint(thrown, parsed.sources), help.schema, parsed.sources);

@@ -11,6 +11,7 @@ import {
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { AccessQuestion } from "@caucus/client";
+import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { etcdUsersSetting } from "./auth-settings.ts";
 import { dateText, namesText } from "./auth-text.ts";
 import { QUOTA_COMMAND } from "./quota-commands.ts";
@@ -52,10 +53,12 @@ const CAN = defineCommand({
   ],
   schema: {
     prefix: { type: "flag", settableBy: "flag", doc: "Checks all keys that begin with KEY." },
+    literal: { ...LITERAL_PREFIX, requires: ["prefix"] },
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [action, key]) {
     if (flags.prefix && key === undefined) throw new ExitError("usage", "--prefix needs a KEY");
+    if (flags.prefix) await checkPrefix(clientOf(flags), key ?? "", flags);
     // The node checks the words, and says which it knows.
     const question =
       key === undefined

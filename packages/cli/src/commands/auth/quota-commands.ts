@@ -12,6 +12,7 @@ import {
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { QuotaView } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
+import { checkPrefix, LITERAL_PREFIX, refuseWildcard } from "../client/literal.ts";
 import { limitOption } from "./auth-text.ts";
 
 const PREFIX = {
@@ -46,6 +47,7 @@ const SET = defineChange({
   schema: {
     bytesMax: limitOption("The size of the keys and their current values."),
     keysMax: limitOption("The number of keys."),
+    literal: LITERAL_PREFIX,
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [prefix = ""]) {
@@ -53,11 +55,9 @@ const SET = defineChange({
     if ((bytesMax ?? keysMax) === undefined) {
       throw new ExitError("usage", "a quota needs --bytes-max, --keys-max or both");
     }
-    return printQuotas(
-      context,
-      flags,
-      await clientOf(flags).auth.setQuota(prefix, { bytesMax, keysMax }),
-    );
+    const client = clientOf(flags);
+    await checkPrefix(client, prefix, flags);
+    return printQuotas(context, flags, await client.auth.setQuota(prefix, { bytesMax, keysMax }));
   },
 });
 
@@ -75,9 +75,13 @@ const DELETE = defineChange({
   summary: "removes a quota",
   about: ["Leaves the keys in place, and prints the remaining quotas."],
   positionals: [PREFIX],
-  schema: CLIENT_SCHEMA,
-  run: async (flags, context, [prefix = ""]) =>
-    printQuotas(context, flags, await clientOf(flags).auth.setQuota(prefix, {})),
+  schema: { literal: LITERAL_PREFIX, ...CLIENT_SCHEMA },
+  async run(flags, context, [prefix = ""]) {
+    const { auth } = clientOf(flags);
+    if (!(await auth.listQuotas()).some((quota) => quota.prefix === prefix))
+      refuseWildcard(prefix, flags);
+    return printQuotas(context, flags, await auth.setQuota(prefix, {}));
+  },
 });
 
 export const QUOTA_COMMAND: CliCommand = defineCommandGroup({

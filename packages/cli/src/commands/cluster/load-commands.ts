@@ -4,6 +4,7 @@ import { printable } from "@caucus/base";
 import { type CliCommand, defineCommand, print, tableText } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { ThrottleView, TopView, TrafficView, UsageView } from "@caucus/client";
+import { LITERAL_PREFIX, refuseWildcard } from "../client/literal.ts";
 
 const SORTS = ["calls", "received", "sent", "time", "errors", "watches"] as const;
 const LIMIT = { type: "integer", max: 100, doc: "The most rows in a table." } as const;
@@ -88,11 +89,13 @@ export const USAGE: CliCommand = defineCommand({
       doc: "How many levels below the prefix to show, separated by /.",
     },
     limit: { ...LIMIT, default: 20 },
+    literal: LITERAL_PREFIX,
     ...CLIENT_SCHEMA,
     timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, default: 60_000 },
   },
   async run(flags, context, [prefix = ""]) {
     const usage = await clientOf(flags).usage(prefix, { depth: flags.depth, limit: flags.limit });
+    if (usage.total.keys + usage.total.versions === 0) refuseWildcard(prefix, flags);
     const cells = (name: string, row: UsageView["total"]): string[] => [
       name,
       String(row.keys),

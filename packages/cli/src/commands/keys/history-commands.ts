@@ -24,6 +24,7 @@ import {
   resolveRevision,
   revisionOption,
 } from "../client/given-revision.ts";
+import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { reporter, untilStopped } from "../client/until-stopped.ts";
 
 const LINES =
@@ -43,6 +44,7 @@ export const WATCH: CliCommand = defineCommand({
   ],
   schema: {
     exact: { type: "flag", settableBy: "flag", doc: "Watches only the key PREFIX itself." },
+    literal: LITERAL_PREFIX,
     revision: revisionOption(
       "Prints the changes from this revision on, or those after this time.",
       "the next revision",
@@ -59,6 +61,7 @@ export const WATCH: CliCommand = defineCommand({
     untilStopped(context, async (lasting) => {
       if (flags.exact && prefix === "") throw new ExitError("usage", "--exact needs a key");
       const client = clientOf(flags);
+      if (!flags.exact) await checkPrefix(client, prefix, flags);
       const found = await resolveRevision(flags.revision, client, context);
       const from = found && typeof flags.revision === "string" ? found + 1 : found;
       const options = { ...lasting, from, previous: flags.previous };

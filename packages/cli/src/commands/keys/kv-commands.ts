@@ -17,6 +17,7 @@ import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ListEntry } from "@caucus/client";
 import { KEY, missingKey } from "../client/arguments.ts";
 import { resolveRevision, revisionOption } from "../client/given-revision.ts";
+import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { USAGE } from "../cluster/load-commands.ts";
 import { CHANGES, DIFF } from "../undo/past-commands.ts";
 import { REVERT } from "../undo/revert-command.ts";
@@ -85,6 +86,7 @@ const LIST_SCHEMA = {
     doc: "Lists only keys after this one.",
   },
   keysOnly: { type: "flag", settableBy: "flag", doc: "Prints only the keys, one per line." },
+  literal: LITERAL_PREFIX,
   ...READ_SCHEMA,
 } as const satisfies AnySchema;
 
@@ -108,6 +110,10 @@ const LIST: CliCommand = defineCommand({
   async run(flags, context, [prefix = ""]): Promise<ExitName> {
     const client = clientOf(flags);
     const at = await resolveRevision(flags.revision, client, context);
+    await checkPrefix(client, prefix, flags, {
+      revision: at,
+      ...(flags.local && { consistency: "local" }),
+    });
     const { entries, more, revision } = await listAll(client, prefix, at, flags);
     if (flags.json) {
       const all = flags.keysOnly ? entries.map(({ key }) => key) : entries.map(apiJson);

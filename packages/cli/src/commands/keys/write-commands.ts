@@ -28,6 +28,7 @@ import type {
 } from "@caucus/client";
 import { givenValue, KEY, missingKey } from "../client/arguments.ts";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
+import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { ttlArgument, withLease } from "../locks/lease-arguments.ts";
 import { type DeletedKeys, deleteInPieces } from "./delete-in-pieces.ts";
 
@@ -194,12 +195,14 @@ export const DELETE: CliCommand = defineCommand({
       settableBy: "flag",
       doc: "Deletes up to 1,000 keys per revision, or fewer if the disks lack space, and shows its progress. Requests in the range then need not wait for the end. You need permission to read the keys, and those written meanwhile may stay.",
     },
+    literal: { ...LITERAL_PREFIX, requires: ["prefix"] },
     ...WRITE_SCHEMA,
   },
   async run(flags, context, [key = ""]): Promise<ExitName> {
     if (flags.prefix) {
       // An empty variable in a script must not delete everything.
       if (key === "") throw new ExitError("usage", "--prefix needs a KEY that is not empty");
+      await checkPrefix(clientOf(flags), key, flags);
       const { deleted, revision } = await (flags.inPieces
         ? deleteWithProgress(flags, key, (line) => context.stderr.write(`${line}\n`))
         : deleteAtOnce(flags, key));

@@ -11,6 +11,7 @@ import {
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ServiceInstance } from "@caucus/client";
+import { LITERAL_PREFIX, refuseWildcard } from "../client/literal.ts";
 import { untilStopped } from "../client/until-stopped.ts";
 import { CHANGE_COMMANDS } from "./change-commands.ts";
 import { FLAG, INTEGER, NAME, TAGS, TEXT } from "./instance-flags.ts";
@@ -31,9 +32,14 @@ const LIST = defineCommand({
   name: "service list",
   summary: "lists the services, and counts their instances",
   about: ["Lists the services that you may discover, in order of their names."],
-  schema: { prefix: { ...TEXT, doc: "Only names that begin with this." }, ...CLIENT_SCHEMA },
+  schema: {
+    prefix: { ...TEXT, doc: "Only names that begin with this." },
+    literal: LITERAL_PREFIX,
+    ...CLIENT_SCHEMA,
+  },
   async run(flags, context) {
     const services = await clientOf(flags).services.list({ prefix: flags.prefix });
+    if (services.length === 0) refuseWildcard(flags.prefix ?? "", flags);
     const rows = services.map((each) => [
       each.name,
       ...COUNTS.map((status) => `${each[status]}`),

@@ -162,12 +162,9 @@ async function draft(
         const step = whole && flags.onlyMissing ? sparingStep(whole, each) : whole;
         if (step !== undefined) yield step;
       }
-      if (read > readBefore) continue;
-      bar.end();
-      // The second half of an unquoted time must not pass for a prefix.
-      if (selections.length > 1)
+      // That is a slip of the hand, or the second half of a time that lacks its quotes.
+      if (read === readBefore && selection.prefix !== "")
         throw new ExitError("usage", `${printable(noKeyText(selection))} (nothing was written)`);
-      stderr.write(`${printable(noKeyText(selection))}\n`);
     }
   }
   const head = {

@@ -81,5 +81,6 @@ export function lastingOf(source: KeySource): Lasting {
 
 /** For a selection that has no key on either side of a comparison, which is mostly a typing mistake. */
 export function noKeyText({ isExact, prefix }: Selection): string {
-  return `no key ${isExact ? "is named" : "begins with"} ${JSON.stringify(prefix)}, then or now`;
+  const hint = prefix.includes("*") ? "; a * is an ordinary character here" : "";
+  return `no key ${isExact ? "is named" : "begins with"} ${JSON.stringify(prefix)}, then or now${hint}`;
 }

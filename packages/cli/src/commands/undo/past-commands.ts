@@ -19,6 +19,7 @@ import {
   revisionOption,
   revisionText,
 } from "../client/given-revision.ts";
+import { LITERAL_PREFIX, refuseWildcard } from "../client/literal.ts";
 import { BACKUP_OPTION, withKeySource } from "./backup-option.ts";
 import { type Difference, differences, keyText, transitionText } from "./differences.ts";
 import { clusterSource, noKeyText, type Pages, type Selection } from "./key-source.ts";
@@ -42,6 +43,7 @@ const SPAN_SCHEMA = {
   since: revisionOption("Lists the changes after this revision or time.", "all that are kept"),
   until: revisionOption("Lists the changes up to this revision or time.", "the latest revision"),
   exact: EXACT,
+  literal: LITERAL_PREFIX,
   backup: BACKUP_OPTION,
   ...CLIENT_SCHEMA,
   timeoutMs: PAGE_TIMEOUT,
@@ -71,6 +73,7 @@ export const CHANGES: CliCommand = defineCommand({
           const { changes, ...revision } = found;
           for (const change of changes) yield { ...revision, ...change };
         }
+        if (isEmpty && !flags.exact) refuseWildcard(prefix, flags);
         if (isEmpty) context.stderr.write("the history has no such changes\n");
         const begin = since === undefined && !flags.json && (await historyText(source));
         if (begin) context.stderr.write(`${begin}\n`);
@@ -105,6 +108,7 @@ export const DIFF: CliCommand = defineCommand({
     ),
     until: revisionOption("The later revision or time of the comparison.", "the latest revision"),
     exact: EXACT,
+    literal: LITERAL_PREFIX,
     backup: BACKUP_OPTION,
     ...CLIENT_SCHEMA,
     timeoutMs: PAGE_TIMEOUT,
@@ -119,10 +123,10 @@ export const DIFF: CliCommand = defineCommand({
         (await resolveRevision(flags.since, past, context)) ?? (await past.latest(selection));
       const until =
         (await resolveRevision(flags.until, present, context)) ?? (await present.latest(selection));
-      let hasKeys = false;
+      let isFound = false;
       async function* noticed(pages: Pages): Pages {
         for await (const page of pages) {
-          hasKeys ||= page.length > 0;
+          isFound ||= page.length > 0;
           yield page;
         }
       }
@@ -133,7 +137,8 @@ export const DIFF: CliCommand = defineCommand({
           count++;
           yield { type: each.after ? (each.before ? "changed" : "created") : "deleted", ...each };
         }
-        if (!hasKeys) context.stderr.write(`${printable(noKeyText(selection))}\n`);
+        if (!isFound && !flags.exact) refuseWildcard(prefix, flags);
+        if (!isFound) context.stderr.write(`${printable(noKeyText(selection))}\n`);
         const of =
           past.backup === undefined ? "" : ` of the backup (cluster ${past.backup.cluster})`;
         context.stderr.write(
