@@ -22,6 +22,7 @@ export const DATA_AT = 10;
 const INTERNET = 1;
 const PRIORITY = 1;
 const DOT = 0x2e;
+const MAPPED: readonly number[] = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
 /** More than a list has records. */
 const PLACES: number = 2 ** 20;
 
@@ -31,9 +32,16 @@ export function recordOf(answer: Answer, identity = ""): DnsRecord {
   return { type: bytes.readUInt16BE(0), bytes, rank: rankOf(identity), host, glue: undefined };
 }
 
+/** An IPv4 address that is mapped into IPv6, as a dual-stack socket reports it, counts as IPv4. */
+export function octetsOf(address: string): readonly number[] | undefined {
+  const octets = parseIp(address);
+  const isMapped = octets?.length === 16 && MAPPED.every((octet, at) => octets[at] === octet);
+  return isMapped ? octets.slice(MAPPED.length) : octets;
+}
+
 /** A or AAAA for an IP address, and CNAME for a host name. */
 export function addressRecord(address: string, ttl: number): DnsRecord {
-  const octets = parseIp(address);
+  const octets = octetsOf(address);
   if (octets === undefined)
     return recordOf({ name: ".", type: "CNAME", ttl, data: address }, address);
   const record = blankRecord(

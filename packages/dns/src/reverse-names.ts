@@ -2,6 +2,7 @@
 import { formatIp, parseIp } from "@caucus/base";
 import type { Catalog } from "@caucus/registry";
 import { hostIn } from "@caucus/registry/internal";
+import { octetsOf } from "./records.ts";
 
 /** Going through all instances takes a while, so the table may be this old. */
 const REBUILD_MS = 1_000;
@@ -34,7 +35,7 @@ export class ReverseNames {
 function holdersIn(catalog: Catalog): ReadonlyMap<string, readonly Holder[]> {
   const holders = new Map<string, Holder[]>();
   const add = (address: string, holder: Holder): void => {
-    const octets = address === "" ? undefined : parseIp(hostIn(address) ?? "");
+    const octets = address === "" ? undefined : octetsOf(hostIn(address) ?? "");
     if (octets === undefined) return;
     const others = holders.get(formatIp(octets));
     if (others === undefined) holders.set(formatIp(octets), [holder]);
