@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
+import { Resolver } from "node:dns/promises";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
 import { RegistryCluster } from "@caucus/cli/testing";
 import { temporaryFolder } from "../testing/programs.ts";
@@ -30,7 +31,7 @@ test("V21: an agent has the services and checks of its directory, after a reload
   await becomes("disk passing", "service:web critical");
   assert.match(
     agent.output.replaceAll("\\", ""),
-    /consul.hcl: "datacenter" is ignored.*"acl" is ignored.*web.hcl: the check "service:web" counts as critical/s,
+    /web.hcl: the check "service:web" counts as critical/s,
   );
   assert.doesNotMatch(agent.output, /a-secret/);
 
@@ -124,7 +125,7 @@ test("V21: a check in a file runs for a service from the API, in each life of th
       assert.equal(shown.sort().join(), wanted);
     });
   await api.settled();
-  await becomes("");
+  await becomes("_file_mistake_service_id critical");
   await api.ok("PUT agent/reload");
   await write(beat, { ...port, service_id: "wbe" });
   await api.refuses(400, /"port" has the service_id "wbe"/, "PUT agent/reload");
@@ -144,6 +145,63 @@ test("V21: a check in a file runs for a service from the API, in each life of th
   await write();
   await api.ok("PUT agent/reload");
   await becomes("own critical");
+});
+
+test("V21: a misspelt service_id lets no instance pass, until the file is corrected", async () => {
+  await using folder = await temporaryFolder();
+  const write = (id: string, service_id: string) => {
+    const check = { name: "beat", service_id, ttl: "1h", status: "passing" };
+    const text = JSON.stringify({ service: { name: "web", id }, check });
+    return writeFile(join(folder.path, "a.json"), text);
+  };
+  await write("web", "wbe");
+  await using cluster = await RegistryCluster.start();
+  const agent = await cluster.addAgent("edge", ["--consul-config-dir", folder.path]);
+  const api = new ConsulApi(agent);
+  const becomes = (all: string[], passing: string[]) =>
+    eventually(`${all} with ${passing} passing`, async () =>
+      assert.deepEqual([await api.ids("web"), await api.ids("web?passing")], [all, passing]),
+    );
+  await becomes(["web"], []);
+  assert.match(agent.output.replaceAll("\\", ""), /"beat" has the service_id "wbe".* is critical/);
+  const { out } = await runCommand(["doctor", "--endpoint", agent.apiAddress]);
+  assert.match(out, /problem +agents .*"beat" has the service_id "wbe"/);
+  await write("web", "web");
+  await api.ok("PUT agent/reload");
+  await becomes(["web"], ["web"]);
+
+  // The old id is still in the registry when the node starts.
+  await agent.kill("SIGTERM");
+  await write("web-1", "web");
+  await agent.start();
+  await becomes(["web-1"], []);
+});
+
+test("V31: DNS follows only_passing in a file, and the doctor names the settings that have no effect", async () => {
+  await using folder = await temporaryFolder();
+  const db = (id: number, status: string) =>
+    `services { name = "db" id = "db${id}" address = "192.0.2.${id}" check { ttl = "1h" status = "${status}" } }`;
+  const write = (settings: string) =>
+    writeFile(join(folder.path, "a.hcl"), `${settings} ${db(1, "passing")} ${db(2, "warning")}`);
+  await write("dns_config { only_passing = true } server = true");
+  const [port] = await freePorts(1);
+  await using cluster = await RegistryCluster.start({
+    flags: ["--consul-config-dir", folder.path, `--dns-addr=127.0.0.1:${port}`],
+  });
+  const member = cluster.members.node(1);
+  const api = new ConsulApi(member);
+  const resolver = new Resolver();
+  resolver.setServers([`127.0.0.1:${port}`]);
+  const resolved = async () => (await resolver.resolve4("db.service.consul")).sort();
+  const named = async () =>
+    (await runCommand(["doctor", "--endpoint", member.apiAddress])).out.match(
+      /(?<=warning +settings .*--consul-config-dir: )"[^"]+"/g,
+    );
+  await eventually("both are registered", async () => (await api.ids("db")).length === 2);
+  assert.deepEqual([await resolved(), await named()], [["192.0.2.1"], null]);
+  await write('watches = [{ type = "services" }]');
+  await api.ok("PUT agent/reload");
+  assert.deepEqual([await resolved(), await named()], [["192.0.2.1", "192.0.2.2"], ['"watches"']]);
 });
 
 test("V21: a reload that renames a service is rejected while a check names its old id", async () => {

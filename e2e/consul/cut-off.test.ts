@@ -1,8 +1,11 @@
 /** Waits at a member that has lost its cluster, and at an agent that uses that member. */
 import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { FAULTY_MACHINES, metric, RegistryCluster, setFaults } from "@caucus/cli/testing";
+import { temporaryFolder } from "../testing/programs.ts";
 import { ConsulApi } from "./consul-api.ts";
 
 test("H156: waits end at a member that is cut off, and go on elsewhere through an agent", async (t) => {
@@ -47,8 +50,7 @@ test("H156: waits end at a member that is cut off, and go on elsewhere through a
       `the agent had the change ${Math.round(performance.now() - cutMs)} ms after its ${role} was cut off`,
     );
     assert.equal((await ours).status, 503);
-    assert.equal((await health.answer).headers["x-consul-knownleader"], "false");
-    for (const { answer } of waits) assert.equal((await answer).status, 500);
+    for (const { answer } of [...waits, health]) assert.equal((await answer).status, 500);
     await direct.refuses(500, /has had no leader for \d{5} ms/, "kv/k?consistent");
     await setFaults(lost, {});
     assert.equal((await stale.answer).text, role);
@@ -69,6 +71,50 @@ test("H156: waits end at a member that is cut off, and go on elsewhere through a
       await eventually("the session ends before the default grace", hasEnded, 20_000);
     },
   );
+});
+
+test("V32: default reads outlast an election, and fail at each kind of node that is cut off", async () => {
+  await using folder = await temporaryFolder();
+  await writeFile(join(folder.path, "a.hcl"), 'discovery_max_stale = "1h"');
+  await using cluster = await RegistryCluster.start({ size: 3, ...FAULTY_MACHINES });
+  const { members } = cluster;
+  const [edge, far, brief, byFlag, byFile] = await Promise.all([
+    cluster.addAgent("edge"),
+    cluster.addAgent("far", ["--no-gossip"]),
+    cluster.addAgent("brief", ["--consul-discovery-max-stale-ms=3000"]),
+    cluster.addAgent("flag", ["--consul-discovery-max-stale-ms=3600000"]),
+    cluster.addAgent("file", ["--consul-config-dir", folder.path]),
+  ]);
+  const strict = [members.node(1), edge, far, brief].map((node) => new ConsulApi(node));
+  const lenient = [byFlag, byFile].map((node) => new ConsulApi(node));
+  await new ConsulApi(members.node(1)).register({ Name: "web" });
+  for (const api of [...strict, ...lenient])
+    await eventually("it has the instance", async () => (await api.ids("web")).length === 1);
+  const cutOff = (isCutOff: boolean) =>
+    Promise.all(members.nodes.map((node) => setFaults(node, { isCutOff })));
+
+  await cutOff(true);
+  for (const node of [members.node(1), edge])
+    await eventually(
+      "no leader",
+      async () => (await metric(node, "caucus_registry_cut_off")) === 1,
+    );
+  const held = strict.slice(0, 2).map((api) => api.ids("web"));
+  await cutOff(false);
+  assert.deepEqual(await Promise.all(held), [["web"], ["web"]]);
+
+  await cutOff(true);
+  await Promise.all(
+    strict.map(async (api) => {
+      const fails = (path: string) => api.refuses(500, /^No cluster leader/, path);
+      await eventually("it fails", () => fails("health/service/web?passing"), 40_000);
+      await Promise.all(["catalog/services", "catalog/nodes?max_stale=1s"].map(fails));
+      for (const query of ["stale", "cached", "max_stale=1h"])
+        assert.deepEqual(await api.ids(`web?${query}`), ["web"]);
+    }),
+  );
+  for (const api of lenient) assert.deepEqual(await api.ids("web"), ["web"]);
+  await lenient[0]?.refuses(500, /^No cluster leader/, "health/service/web?leader");
 });
 
 test("V19: an agent that gossip has lost stays up, and goes on reporting its checks", async () => {

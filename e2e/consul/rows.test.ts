@@ -537,12 +537,12 @@ test("row 35: the instances of a killed agent turn critical, and stay in the cat
   assert.match((await a1.ask("health/state/critical")).text, /"Node":"a2","CheckID":"serfHealth"/);
 });
 
-test("H155, row 34: without a quorum, reads go on and say so", async () => {
+test("H155, row 34: without a quorum, stale reads go on and say so", async () => {
   assert.equal((await a1.ask(H)).headers["x-consul-knownleader"], "true");
   await cluster.members.node(2).kill("SIGKILL");
   await eventually("no leader", async () => {
     assert.equal(await a1.ok("status/leader"), "");
-    for (const path of [H, `${H}?stale`]) {
+    for (const path of [`${H}?cached`, `${H}?stale`]) {
       const { headers, status, text } = await a1.ask(path);
       assert.deepEqual(
         [status, headers["x-consul-knownleader"], text.includes("web1")],

@@ -31,6 +31,11 @@ export { AclCopy } from "./acl/acl-copy.ts";
 export { type AclMistake, adoptDatacenter } from "./acl/stored-acls.ts";
 export { HIDDEN } from "./acl/tokens.ts";
 export { type AgentFile, type AgentFiles, readAgentFiles } from "./files/agent-files.ts";
+export {
+  differencesOfConsul,
+  type OwnSettings,
+  type SettingDifference,
+} from "./files/agent-settings.ts";
 export { NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "./reads/records.ts";
 export { entryIn } from "./writes/catalog-entry.ts";
 

@@ -9,6 +9,8 @@ export interface ConsulOptions {
   readonly allowsTokenInUrl?: boolean;
   /** On an agent: returns the token of the clients on loopback that show none. Default none. */
   readonly defaultToken?: (() => string) | undefined;
+  /** Returns for how many ms after its last contact a node that is cut off serves default reads. Default 0. */
+  readonly staleMsMax?: () => number;
 }
 
 export const CONSUL_DEFAULTS: Required<ConsulOptions> = {
@@ -16,6 +18,7 @@ export const CONSUL_DEFAULTS: Required<ConsulOptions> = {
   version: "1.21.0",
   allowsTokenInUrl: false,
   defaultToken: undefined,
+  staleMsMax: () => 0,
 };
 
 interface OptionProblem {

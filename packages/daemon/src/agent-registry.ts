@@ -14,11 +14,12 @@ const READ_AGAIN_MS = 5_000;
 
 /** Undefined for a secured agent without a token. Throws CaucusError `invalid_argument`. */
 export function startAgentRegistry(
-  { http: { security }, registry: settings }: AgentSettings,
+  all: AgentSettings,
   agent: Agent,
   self: GossipService | NodeWithoutGossip,
   logger: Logger,
 ): RunningRegistry | undefined {
+  const [{ security }, settings] = [all.http, all.registry];
   if (settings === undefined) return undefined;
   const { tokenFile, ...options } = settings;
   if (security === undefined && tokenFile !== undefined) {
@@ -37,7 +38,7 @@ export function startAgentRegistry(
     tokenFile === undefined ? (): undefined => undefined : tokenIn("--agent-token-file", tokenFile);
   const link = new RegistryLink(agent, token);
   const isSecured = security !== undefined;
-  return withConsulDirectory(settings.consulDirectory, logger, (more) =>
+  return withConsulDirectory(all, logger, (more) =>
     startRegistryOf(self, { kind: "agent", link, isSecured }, { ...options, ...more }, logger),
   );
 }

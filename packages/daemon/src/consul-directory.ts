@@ -1,35 +1,49 @@
-/** `--consul-config-dir`: the services and checks in the files of a Consul agent. */
+/** `--consul-config-dir`: the services, checks and settings in the files of a Consul agent. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { CaucusError, type Logger } from "@caucus/base";
+import { CaucusError, type Logger, parseAddress } from "@caucus/base";
 import { readFailureText, readTextFile } from "@caucus/cli-base/internal";
-import { type AgentFile, type AgentFiles, readAgentFiles } from "@caucus/consul/internal";
+import {
+  type AgentFile,
+  type AgentFiles,
+  type OwnSettings,
+  readAgentFiles,
+} from "@caucus/consul/internal";
 import type { RegistryOptions, RunningRegistry } from "@caucus/registry";
+import type { AgentSettings } from "./options/settings.ts";
 
 const FILES_MAX = 2_000;
 const TOLD_MISTAKES_MAX = 10;
+const TOLD_DIFFERENCES_MAX = 40;
+
+export interface RegistryWithFiles extends RunningRegistry {
+  /** What the directory had when it was last read. */
+  files?(): AgentFiles | undefined;
+}
 
 /** Starts a registry with what the directory declares, and has it read that again on SIGHUP. */
 export function withConsulDirectory(
-  directory: string | undefined,
+  settings: Omit<AgentSettings, "version">,
   logger: Logger,
   start: (options: RegistryOptions) => RunningRegistry,
-): RunningRegistry {
+): RegistryWithFiles {
+  const directory = settings.registry?.consulDirectory;
   if (directory === undefined) return start({});
   /** Undefined until the start has read the files. */
   let earlier: AgentFiles | undefined;
   const registry: RunningRegistry = start({
     declarations() {
       const files = inDirectory(directory, () => {
-        const read = readAgentFiles(filesIn(directory));
+        const read = readAgentFiles(filesIn(directory), ownSettingsOf(settings));
         // V21: a reload can keep what the node has. A start can't, and its clients need the node.
         const found = earlier ? [...read.mistakes, ...unknownIds(read, earlier, registry)] : [];
         if (found.length > 0) throw new Error(found.slice(0, TOLD_MISTAKES_MAX).join("; "));
         return read;
       });
       earlier = files;
-      const { attachedChecks, checks, critical, mistakes, services, warnings } = files;
-      for (const warning of warnings) logger.warn(`--consul-config-dir: ${warning}`);
+      const { attachedChecks, checks, critical, differences, mistakes, notes, services } = files;
+      for (const note of notes) logger.info(`--consul-config-dir: ${note}`);
+      for (const difference of differences) logger.warn(`--consul-config-dir: ${difference}`);
       for (const mistake of mistakes) logger.warn(`--consul-config-dir has a mistake: ${mistake}`);
       for (const id of critical) {
         const subject = id === "" ? "this node with all its instances" : `the instance ${id}`;
@@ -48,7 +62,45 @@ export function withConsulDirectory(
         logger.error(`the reload has failed: ${CaucusError.from(thrown).message}`),
       );
   process.on("SIGHUP", reload);
-  return { ...registry, stop: () => registry.stop().finally(() => process.off("SIGHUP", reload)) };
+  return {
+    ...registry,
+    files: () => earlier,
+    stop: () => registry.stop().finally(() => process.off("SIGHUP", reload)),
+  };
+}
+
+/** For `/readyz`, and so for the doctor. A mistake is not quoted, because it may show a password in a URL. */
+export function warningsOfFiles(files: AgentFiles | undefined): string[] {
+  const { critical = [], differences = [], mistakes = [] } = files ?? {};
+  const effect = critical.length > 0 ? ", so this node or an instance is critical" : "";
+  const untold = differences.length - TOLD_DIFFERENCES_MAX;
+  return [
+    ...(mistakes.length > 0 ? [`a file has a mistake, which the log names${effect}`] : []),
+    ...differences.slice(0, TOLD_DIFFERENCES_MAX),
+    ...(untold > 0 ? [`the log names ${untold} more differences from Consul`] : []),
+  ].map((text) => `--consul-config-dir: ${text}`);
+}
+
+function ownSettingsOf({
+  addresses,
+  dns,
+  flags,
+  http,
+  registry,
+}: Omit<AgentSettings, "version">): OwnSettings {
+  return {
+    datacenter: flags.datacenter,
+    nodeName: flags.nodeName,
+    address: parseAddress(flags.noGossip ? addresses.publicApi : addresses.publicGossip)?.host,
+    nodeMeta: registry?.nodeMeta,
+    dnsDomain: dns?.domain,
+    dnsTtlSeconds: dns?.ttlSeconds,
+    leavesOnStop: flags.leaveOnStop,
+    hasSecret: http.security !== undefined,
+    hasDefaultToken: flags.consulDefaultTokenFile !== undefined,
+    hasDnsToken: dns === undefined || flags.dnsTokenFile !== undefined,
+    demandsCertificates: flags.clientCertAuth,
+  };
 }
 
 /** Like Consul, a reload takes a new `service_id` without an instance for a typo. A known one may be away. */

@@ -6,6 +6,7 @@ import type { EtcdOptions, EtcdServer } from "@caucus/etcd";
 import { createHttpServer, type HttpServerOptions } from "@caucus/http";
 import type { RunningNode } from "@caucus/node";
 import { Server } from "@caucus/server";
+import { type RegistryWithFiles, warningsOfFiles } from "./consul-directory.ts";
 import { engineWarnings } from "./machine/engine-warnings.ts";
 import { OpenFilesWatch } from "./open-files-watch.ts";
 import type { DnsSettings } from "./options/dns-schema.ts";
@@ -14,6 +15,7 @@ import { startDns } from "./start-dns.ts";
 export interface HttpStart extends HttpServerOptions, AgentOption {
   readonly connectionsMax: number;
   readonly logger: Logger;
+  readonly registry?: RegistryWithFiles | undefined;
   /** Where to listen. */
   readonly api: string;
   /** Undefined unless the node serves the etcd API too. */
@@ -40,12 +42,18 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
     ...ofEngine,
     ...(options.warnings?.() ?? []),
     ...(files?.warnings() ?? []),
+    ...warningsOfFiles(options.registry?.files?.()),
     ...(options.audit?.log.warnings() ?? []),
   ];
   const server = new Server(options);
   const etcd = ofEtcd && (await etcdOn(server, ofEtcd, options));
+  const staleMsMax = (): number =>
+    options.consul?.staleMsMax?.() || (options.registry?.files?.()?.staleMsMax ?? 0);
+  const isOnlyPassing = (): boolean =>
+    ofDns?.isOnlyPassing?.() || (options.registry?.files?.()?.isOnlyPassing ?? false);
+  const consul = { ...options.consul, staleMsMax };
   const http = await createHttpServer(
-    { ...options, warnings, dashboard: SITE, etcdProbes: etcd?.probes },
+    { ...options, consul, warnings, dashboard: SITE, etcdProbes: etcd?.probes },
     server,
   );
   if (filesMax !== undefined) {
@@ -64,7 +72,11 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
   try {
     if (ofDns !== undefined) {
       const { datacenter } = options.consul ?? {};
-      dns = await startDns(server, addressOf("DNS", ofDns.address), { datacenter, ...ofDns });
+      dns = await startDns(server, addressOf("DNS", ofDns.address), {
+        datacenter,
+        ...ofDns,
+        isOnlyPassing,
+      });
     }
     if (ofEtcd !== undefined) {
       const { host, port } = addressOf("etcd", ofEtcd.address);

@@ -60,7 +60,7 @@ export async function startMember(
     registry =
       gossip &&
       settings.registry &&
-      withConsulDirectory(settings.registry.consulDirectory, logger, (more) =>
+      withConsulDirectory(settings, logger, (more) =>
         startRegistry({ kind: "member", node }, gossip, { ...settings.registry, ...more }, logger),
       );
     const http = await startHttp({

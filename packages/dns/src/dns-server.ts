@@ -30,6 +30,8 @@ export interface DnsOptions extends Partially<DnsLimits> {
   readonly datacenter?: string | undefined;
   /** Only what this role may discover is shown. Default: everything is. */
   readonly role?: string | undefined;
+  /** Returns whether instances with a warning are left out. Default: they are not. */
+  readonly isOnlyPassing?: (() => boolean) | undefined;
   /** @internal Instead of a role: the rules of a token of Consul, or undefined while they are not known. */
   readonly tokenRules?: (() => MayRead | undefined) | undefined;
 }
@@ -63,6 +65,7 @@ export async function startDnsServer(
     registry,
     mayDiscover,
     tokenRules: options.tokenRules,
+    isOnlyPassing: options.isOnlyPassing,
     domain,
     datacenter,
     ttlSeconds: limits.ttlSeconds,

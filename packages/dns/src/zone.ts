@@ -1,6 +1,6 @@
 /** What the names of the registry mean. It asks nobody else: other names are refused. */
 import { formatIp } from "@caucus/base";
-import { type Catalog, foldCase, type Registry } from "@caucus/registry";
+import { type Catalog, foldCase, type Registry, type ServiceEntry } from "@caucus/registry";
 import { hostIn } from "@caucus/registry/internal";
 import type { DnsRecord } from "./dns-record.ts";
 import { below } from "./dotted-names.ts";
@@ -31,6 +31,7 @@ export interface ZoneParts {
   readonly mayDiscover: (service: string) => boolean | undefined;
   /** If given, it decides instead of `mayDiscover`. It returns undefined while the rules are not known. */
   readonly tokenRules?: (() => MayRead | undefined) | undefined;
+  readonly isOnlyPassing?: (() => boolean) | undefined;
   readonly domain: string;
   readonly datacenter: string;
   readonly ttlSeconds: number;
@@ -44,6 +45,7 @@ export class Zone {
   readonly #reverse = new ReverseNames();
   /** Whether any of the SRV records in a list has a host name of this zone as its target. */
   readonly #hasOwnHost = new WeakMap<readonly DnsRecord[], boolean>();
+  readonly #passing = new WeakMap<readonly ServiceEntry[], readonly ServiceEntry[]>();
   #visible: Visibility;
   #mayRead: MayRead | undefined;
   #start: { readonly serial: number; readonly record: DnsRecord } | undefined;
@@ -161,7 +163,11 @@ export class Zone {
   }
 
   #tagged(name: string, tag: string | undefined, type: number): Found {
-    return this.#services.of(this.#visible.entries(name), tag, type);
+    const all = this.#visible.entries(name);
+    if (this.#parts.isOnlyPassing?.() !== true) return this.#services.of(all, tag, type);
+    const passing = this.#passing.get(all) ?? all.filter(({ status }) => status === "passing");
+    this.#passing.set(all, passing);
+    return this.#services.of(passing, tag, type);
   }
 
   #node(name: string, type: number): Found {

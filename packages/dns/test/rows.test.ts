@@ -75,6 +75,9 @@ before(async () => {
     await register(a1, { service, address, port: 1 });
   const taggedAddresses = [{ tag: "lan_ipv6", address: "2001:db8::7", port: 80 }];
   await register(a1, { service: "dual", address: "192.0.2.7", taggedAddresses });
+  await register(a1, { service: "mapped", address: "::ffff:192.0.2.1", port: 80 });
+  const mapped = [{ tag: "lan_ipv4", address: "::ffff:192.0.2.2", port: 80 }];
+  await register(a1, { service: "both", address: "2001:db8::2", taggedAddresses: mapped });
   await register(a1, { service: "shop.eu", address: "192.0.2.8" });
   await register(a1, { service: "api_gateway", id: "caucus-announced" });
   await register(a1, { service: "url", address: "grpc://192.0.2.9:9000", tags: ["a"] });
@@ -163,6 +166,28 @@ test("52: an answer is authoritative, spelled as asked, and lasts 0 s", async ()
     [id, questions?.[0]?.name, flag_aa, flag_rd, flag_ra],
     [7, name, true, true, false],
   );
+});
+
+test("an IPv4 address that is mapped into IPv6 is served as IPv4", async () => {
+  assert.equal(await ask("mapped.service.consul"), "NOERROR, A 192.0.2.1");
+  assert.equal(await ask("mapped.service.consul", "AAAA"), "NOERROR, SOA");
+  assert.equal(
+    await ask("mapped.service.consul", "SRV"),
+    "NOERROR, 1 1 80 c0000201.addr.dc1.consul",
+  );
+  assert.equal(
+    await ask("1.2.0.192.in-addr.arpa", "PTR"),
+    "NOERROR, PTR mapped.service.dc1.consul",
+  );
+  assert.equal(await ask("both.service.consul"), "NOERROR, A 192.0.2.2");
+});
+
+test("with only passing instances, neither a service nor its alias has one that warns", async (t) => {
+  const strict = await serve(a1, { isOnlyPassing: () => true });
+  t.after(() => strict.close());
+  assert.equal(await ask("web.service.consul", "SRV", strict), `NOERROR, ${WEB2}, ${WEB1}`);
+  assert.equal(await ask("slow.service.consul", "A", strict), "NXDOMAIN, SOA");
+  assert.equal(await ask("main.service.consul", "A", strict), "NOERROR, CNAME Slow.service.consul");
 });
 
 test("53, 54, 55: SRV has weights, ports and the addresses of its targets, and tags select", async () => {

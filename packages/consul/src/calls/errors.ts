@@ -9,7 +9,9 @@ export const TEXT_TYPE = "text/plain; charset=utf-8";
 export function sendError(thrown: unknown, reply: RouteReply, isOfStore: boolean): RouteReply {
   if (!(thrown instanceof KnownRefusal)) {
     const problem = problemOfThrown(thrown, reply.request.routeOptions.bodyLimit);
-    return sendLine(reply, problem, isOfStore ? statusOfStore(problem) : problem.status);
+    const lacksLeader = problem.code === "no_leader" && reply.request.method === "GET";
+    const status = isOfStore || lacksLeader ? statusOfStore(problem) : problem.status;
+    return sendLine(reply, problem, status);
   }
   reply.code(thrown.statusCode).header(CLIENT_FAULT_HEADER, "true");
   return reply.type(TEXT_TYPE).send(printable(withoutSecrets(thrown.message)));

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Check, registrationProblem } from "@caucus/registry";
 import { readAgentFiles } from "./agent-files.ts";
+import { differencesOfConsul, type OwnSettings } from "./agent-settings.ts";
 
 const isStuck = ({ status, type }: Check) => type === "manual" && status === "critical";
 const read = (...texts: string[]) =>
@@ -57,8 +58,8 @@ test("a service is the same in HCL and in JSON", () => {
   );
 });
 
-test("each ignored setting is named, and a check that is not run is critical", () => {
-  const { checks, mistakes, services, warnings } = read(`server = true
+test("each ignored part of a service is named, and a check that is not run is critical", () => {
+  const { checks, differences, mistakes, notes, services } = read(`server = true
     service { name = "a" token = "secret" connect { sidecar_service {} } check { udp = "h:1" interval = "1s" status = "passing" } }
     service { name = "proxy" kind = "connect-proxy" }
     check { name = "disk" args = ["df"] interval = "1s" }
@@ -69,8 +70,9 @@ test("each ignored setting is named, and a check that is not run is critical", (
     ),
     ["service:a manual critical", "disk manual critical"],
   );
-  assert.match(warnings.join("\n"), /"server".*"connect".*"token".*udp.*"proxy".*args.*"lost"/s);
-  assert.doesNotMatch(warnings.join(), /secret/);
+  assert.match(differences.join("\n"), /^f0: "connect".*udp.*"proxy".*args/s);
+  assert.match(notes.join("\n"), /"token".*"lost"/s);
+  assert.doesNotMatch([...differences, ...notes].join(), /secret/);
   assert.deepEqual(mistakes, []);
 });
 
@@ -84,6 +86,12 @@ test("V21: a mistake names its file, and makes its instance critical, or the nod
     [web("port = 70000"), /port must be/, "web"],
     [web("port = 1 Port = 2"), /given again/, "web"],
     [web('kind = "typcal"'), /Kind must be/, "web"],
+    [web('ports = [{ name = "a" port = 1 }]'), /exactly one of ports/, "web"],
+    [web('port = 2 ports = [{ name = "a" port = 1 default = true }]'), /not both/, "web"],
+    [web('ports = [{ name = "a" prot = 1 default = true }]'), /"prot"/, "web"],
+    ["dns_config { only_pasing = true }", /"only_pasing" is no setting/, ""],
+    ['dns_config { only_passing = "yes" }', /true or false/, ""],
+    ['discovery_max_stale = "5"', /duration/, ""],
     [web("check {}"), /is empty/, ""],
     [web('"//" = "ours" _comment = "x"'), /is unknown/, ""],
     [web('description { ttl = "1h" }'), /is unknown/, "web"],
@@ -122,9 +130,8 @@ test("V21: whichever character of a file is lost, both checks are kept, or somet
     checks = [{ id = "beat" service_id = "web" ttl = "1h" }]`;
   for (let at = 0; at < text.length; at++) {
     const damaged = text.slice(0, at) + text.slice(at + 1);
-    const { attachedChecks, checks, services, warnings } = read(damaged);
+    const { attachedChecks, checks, services } = read(damaged);
     const all = [...checks, ...services.flatMap((each) => each.checks)];
-    assert.equal(/which no file has/.test(warnings.join()), attachedChecks.length > 0, damaged);
     assert.ok(all.length + attachedChecks.length === 2 || all.some(isStuck), damaged);
   }
 });
@@ -152,12 +159,12 @@ test("V21: checks with one id make nothing critical, and only one that could nev
     [[service("web", tcp("x")), service("db", ttl("y"))], "db/a=y web/a-2=x"],
     [[service("web", ttl("x")), tcp("y")], "a-2=y web/a=x"],
   ] as const) {
-    const { checks, mistakes, services, warnings } = read(...texts);
+    const { checks, mistakes, notes: told, services } = read(...texts);
     const shown = [{ id: "", checks }, ...services].flatMap((holder) =>
       holder.checks.map(({ id, notes }) => `${holder.id && `${holder.id}/`}${id}=${notes}`),
     );
     assert.deepEqual([shown.sort().join(" "), mistakes], [wanted, []], texts.join());
-    assert.match(warnings.join(), /the check "a" (replaces|has the id of another)/, texts.join());
+    assert.match(told.join(), /the check "a" (replaces|has the id of another)/, texts.join());
   }
 });
 
@@ -198,7 +205,7 @@ test("V21: what Consul takes and has a safe reading is no mistake", () => {
 });
 
 test("V21: a check may name a service that no file has, and its mistakes make only that one critical", () => {
-  const { attachedChecks, checks, critical, warnings } = read(
+  const { attachedChecks, checks, critical } = read(
     'check { name = "a" service_id = "web" ttl = "1h" }',
     'check { name = "b" service_id = "db" ttl = "1" }',
   );
@@ -207,5 +214,59 @@ test("V21: a check may name a service that no file has, and its mistakes make on
     ["web a", "db _file_mistake:db"],
   );
   assert.deepEqual([checks, critical], [[], ["db"]]);
-  assert.match(warnings.join(), /^f0: the check "a" .* "web", which no file has/);
+});
+
+test("V31: a service with several ports has its default one, and the loss of the others is named", () => {
+  const ports = [
+    '{ name = "admin", port = 9090 }',
+    '{ name = "web", port = 8080, default = true }',
+  ];
+  for (const given of [
+    `ports = [${ports.join()}]`,
+    ports.map((each) => `ports ${each}`).join(" "),
+  ]) {
+    const { differences, mistakes, services } = read(`service { name = "shop" ${given} }`);
+    assert.deepEqual([services[0]?.port, mistakes], [8080, []]);
+    assert.match(differences.join(), /"shop" has only its default port/);
+  }
+});
+
+test("V31: a setting that changes answers is followed or named, unless the node's options match it", () => {
+  const texts = [
+    `server = true log_level = "debug" datacenter = "old" domain = "SD.example."
+     dns_config { only_passing = true service_ttl { "*" = "5s" } } node_meta { Rack = "r1" }
+     watches = [{ type = "key" key = "a" args = ["reload"] }] recursors = []
+     acl { enabled = true tokens { default = "a-secret" } }`,
+    '{"datacenter": "eu", "dns_config": {"allow_stale": true}, "watches": [], "discovery_max_stale": "1m"}',
+  ];
+  const files = texts.map((text, at) => ({ name: `f${at}`, read: () => text }));
+  const named = (own: OwnSettings) =>
+    readAgentFiles(files, own).differences.map((text) => text.split('"')[1]);
+  assert.deepEqual(named({ datacenter: "dc1" }), [
+    ...["datacenter", "node_meta", "domain", "dns_config.service_ttl", "watches", "acl.enabled"],
+  ]);
+  const own = { datacenter: "eu", dnsDomain: "sd.example", dnsTtlSeconds: 5, hasSecret: true };
+  assert.deepEqual(named({ ...own, nodeMeta: [["Rack", "r1"]] }), [
+    "watches",
+    "acl.tokens.default",
+  ]);
+  const { differences, isOnlyPassing, mistakes, staleMsMax } = readAgentFiles(files, own);
+  assert.deepEqual([isOnlyPassing, staleMsMax, mistakes], [true, 60_000, []]);
+  assert.doesNotMatch(differences.join(), /a-secret/);
+  assert.deepEqual([read("").isOnlyPassing, read("").staleMsMax], [false, 0]);
+});
+
+test("V31: the same list judges a running Consul, whose defaults are no difference", () => {
+  const usual = {
+    ...{ DNSOnlyPassing: false, DiscoveryMaxStale: "0s", DNSDomain: "consul.", DNSNodeTTL: "0s" },
+    ...{ DNSMaxStale: "87600h0m0s", DNSServiceTTL: {}, Watches: [], SessionTTLMin: "0s" },
+    ...{ NodeMeta: {}, KVMaxValueSize: 524_288, ACLDefaultPolicy: "allow", DNSARecordLimit: 0 },
+  };
+  const named = (more: object) =>
+    differencesOfConsul({ ...usual, ...more }, {}).map(({ setting }) => setting);
+  assert.deepEqual(named({}), []);
+  assert.deepEqual(named({ DNSOnlyPassing: true, Watches: [{}] }), [
+    "dns_config.only_passing",
+    "watches",
+  ]);
 });

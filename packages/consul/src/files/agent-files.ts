@@ -1,5 +1,5 @@
 /**
- * Reads the services and checks in the files of a Consul agent. Its other settings are ignored, and named.
+ * Reads the services and checks in the files of a Consul agent, and those of its settings that change answers.
  * V21: a mistake gives its instance a critical check, or the node if it may concern any instance.
  */
 import { CaucusError } from "@caucus/base";
@@ -13,6 +13,7 @@ import {
 import { type AttachedCheck, checksProblem, nodeChecksMax } from "@caucus/registry/internal";
 import { quote } from "@caucus/server/internal/http";
 import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../parse-hcl.ts";
+import { differencesOfFiles, msIn, type OwnSettings, valueAt } from "./agent-settings.ts";
 import { type HeldCheck, withUniqueIds } from "./check-ids.ts";
 import {
   definitionsAt,
@@ -35,8 +36,14 @@ export interface AgentFiles {
   readonly checks: readonly Check[];
   /** Of instances that no file has. */
   readonly attachedChecks: readonly AttachedCheck[];
-  /** Each begins with the name of its file, like the mistakes. */
-  readonly warnings: readonly string[];
+  /** Whether DNS leaves out instances with a warning. */
+  readonly isOnlyPassing: boolean;
+  /** How old an answer to a default read may be; 0 if the files don't say. */
+  readonly staleMsMax: number;
+  /** V31: where the node answers otherwise than Consul would by these files. */
+  readonly differences: readonly string[];
+  /** How something was read, if that costs nobody an answer. Each begins with the name of its file, like the mistakes. */
+  readonly notes: readonly string[];
   readonly mistakes: readonly string[];
   /** The ids of the instances that are critical because of a mistake; empty for the node. */
   readonly critical: readonly string[];
@@ -44,12 +51,16 @@ export interface AgentFiles {
 
 /** Stands for the node where the id of an instance is expected. */
 const NODE = "";
+const ONLY_PASSING = "dns_config.only_passing";
+const MAX_STALE = "discovery_max_stale";
+
+type Settings = Record<string, unknown>;
 
 /** A service or check replaces one with the same id in an earlier file. Never throws. */
-export function readAgentFiles(files: readonly AgentFile[]): AgentFiles {
+export function readAgentFiles(files: readonly AgentFile[], own: OwnSettings = {}): AgentFiles {
   const directory = new AgentDirectory();
   for (const file of files) directory.add(file);
-  return directory.finish();
+  return directory.finish(own);
 }
 
 class AgentDirectory {
@@ -58,15 +69,20 @@ class AgentDirectory {
   readonly #proxies = new Set<string>();
   #innerChecks: HeldCheck[] = [];
   readonly #loneChecks: HeldCheck[] = [];
-  readonly #warnings: string[] = [];
+  readonly #settings: Settings = Object.create(null);
+  readonly #differences: string[] = [];
+  readonly #notes: string[] = [];
   readonly #mistakes: { readonly holder: string | undefined; readonly text: string }[] = [];
 
   add({ name: file, read }: AgentFile): void {
-    this.#attempt(file, NODE, ({ warn }) => {
+    this.#attempt(file, NODE, ({ harmlessMistake }) => {
       const top = parseHcl(read());
       for (const [name, value] of top.items) {
-        if (AGENT_SETTINGS.has(name.toLowerCase())) warn(`${quote(name)} is ignored`);
-        else if (!/^(service|check)s?$/i.test(name)) this.#addUnknown(file, name, value);
+        if (AGENT_SETTINGS.has(name.toLowerCase())) {
+          const added: Settings = Object.create(null);
+          for (const settings of [added, this.#settings]) merge(settings, name, value);
+          for (const problem of problemsIn(added)) harmlessMistake(problem);
+        } else if (!/^(service|check)s?$/i.test(name)) this.#addUnknown(file, name, value);
       }
       for (const block of definitionsAt(top, "service")) this.#addService(file, block);
       for (const block of definitionsAt(top, "check")) {
@@ -78,7 +94,7 @@ class AgentDirectory {
     });
   }
 
-  finish(): AgentFiles {
+  finish(own: OwnSettings): AgentFiles {
     const held = this.#checksByHolder();
     const checksOf = (holder: string): Check[] =>
       (held.get(holder) ?? []).map(({ check }) => check);
@@ -107,7 +123,16 @@ class AgentDirectory {
       services,
       checks: marked(NODE),
       attachedChecks,
-      warnings: this.#warnings,
+      // A value with a mistake has the safer meaning.
+      isOnlyPassing: (valueAt(this.#settings, ONLY_PASSING) ?? false) !== false,
+      staleMsMax: msIn(valueAt(this.#settings, MAX_STALE)) || 0,
+      differences: [
+        ...differencesOfFiles(this.#settings, own).map(
+          ({ here, setting }) => `${quote(setting)} has no effect: ${here}`,
+        ),
+        ...this.#differences,
+      ],
+      notes: this.#notes,
       mistakes,
       critical: [...critical],
     };
@@ -122,7 +147,7 @@ class AgentDirectory {
       this.#proxies.add(service === undefined ? holder : `${holder}-sidecar-proxy`);
       if (service === undefined) return;
       if (this.#services.has(holder)) {
-        report.warn(`the service ${quote(holder)} replaces an earlier one with its id`);
+        report.note(`the service ${quote(holder)} replaces an earlier one with its id`);
         this.#innerChecks = this.#innerChecks.map((each) =>
           each.holder === holder ? { ...each, isSuperseded: true } : each,
         );
@@ -145,22 +170,18 @@ class AgentDirectory {
   }
 
   #checksByHolder(): Map<string, HeldCheck[]> {
-    const warn = ({ file }: HeldCheck, text: string): void =>
-      void this.#warnings.push(`${file}: ${text}`);
+    const note = ({ file }: HeldCheck, text: string): void =>
+      void this.#notes.push(`${file}: ${text}`);
     const wanted = [...this.#innerChecks, ...this.#loneChecks].filter((each) => {
       const { check, holder } = each;
-      if (!this.#isForeign(holder)) return true;
-      const isOfProxy = this.#proxies.has(holder);
-      const fate = isOfProxy
-        ? "is ignored, like its service"
-        : `has the service_id ${quote(holder)}, which no file has, so it runs only while somebody else has registered that instance`;
-      warn(each, `the check ${quote(check.id)} ${fate}`);
+      const isOfProxy = this.#isForeign(holder) && this.#proxies.has(holder);
+      if (isOfProxy) note(each, `the check ${quote(check.id)} is ignored, like its service`);
       return !isOfProxy;
     });
     const held = new Map<string, HeldCheck[]>();
     const mistake = ({ file, holder }: HeldCheck, text: string): void =>
       this.#note(file, holder, text);
-    for (const each of withUniqueIds(wanted, { warn, mistake })) {
+    for (const each of withUniqueIds(wanted, { note, mistake })) {
       if (!held.has(each.holder)) held.set(each.holder, []);
       held.get(each.holder)?.push(each);
     }
@@ -182,7 +203,8 @@ class AgentDirectory {
   #attempt(file: string, holder: string, read: (report: FileReport) => unknown): boolean {
     try {
       read({
-        warn: (text) => void this.#warnings.push(`${file}: ${text}`),
+        note: (text) => void this.#notes.push(`${file}: ${text}`),
+        differs: (text) => void this.#differences.push(`${file}: ${text}`),
         mistake: (text) => this.#note(file, holder, text),
         harmlessMistake: (text) => this.#note(file, undefined, text),
       });
@@ -201,6 +223,35 @@ class AgentDirectory {
   }
 }
 
+/** As in Consul, blocks of one name are merged, lists are joined, and of other values the last counts. */
+function merge(settings: Settings, given: string, value: HclValue, isInMap = false): void {
+  const name = isInMap ? given : given.toLowerCase();
+  const [blocks = [], earlier] = [blocksOf(value), settings[name]];
+  if (blocks.length > 0) {
+    const isBlock = typeof earlier === "object" && earlier !== null && !Array.isArray(earlier);
+    const inner: Settings = isBlock ? earlier : Object.create(null);
+    settings[name] = inner;
+    for (const [key, each] of blocks.flatMap(({ items }) => items))
+      merge(inner, key, each, name === "node_meta");
+  } else if (Array.isArray(value) && typeof earlier === "object") {
+    if (Array.isArray(earlier)) settings[name] = [...earlier, ...value];
+  } else if (value !== null) settings[name] = value;
+}
+
+/** A slip in a setting that the node follows must not pass for the wish to do without it. */
+function problemsIn(settings: Settings): string[] {
+  const [onlyPassing = false, maxStale = 0] = [ONLY_PASSING, MAX_STALE].map((path) =>
+    valueAt(settings, path),
+  );
+  return [
+    ...Object.keys(Object(settings["dns_config"]))
+      .filter((name) => !DNS_SETTINGS.has(name))
+      .map((name) => `${quote(name)} is no setting of dns_config`),
+    ...(typeof onlyPassing === "boolean" ? [] : [`${ONLY_PASSING} must be true or false`]),
+    ...(msIn(maxStale) >= 0 ? [] : [`${MAX_STALE} must be a duration with a unit, such as 10s`]),
+  ];
+}
+
 /** The output leaves out the mistake, which may quote a password in a URL to all who can discover. */
 function mistakeCheckOf(holder: string): Check {
   return newCheck({
@@ -211,6 +262,12 @@ function mistakeCheckOf(holder: string): Check {
       "A file in --consul-config-dir has a mistake. The node's log names it; correct it, and reload",
   });
 }
+
+const DNS_SETTINGS: ReadonlySet<string> = new Set(
+  `a_record_limit allow_stale cache_max_age disable_compression enable_additional_node_meta_txt
+  enable_truncate max_stale node_ttl only_passing prefer_namespace recursor_strategy
+  recursor_timeout service_ttl soa udp_answer_limit use_cache`.split(/\s+/),
+);
 
 /** The names at the top of an agent's file that Consul knows, or knew since 1.7, besides services and checks. */
 const AGENT_SETTINGS: ReadonlySet<string> = new Set(

@@ -16,7 +16,7 @@ export interface HeldCheck {
 }
 
 export interface ClashReport {
-  warn(about: HeldCheck, text: string): void;
+  note(about: HeldCheck, text: string): void;
   mistake(about: HeldCheck, text: string): void;
 }
 
@@ -32,7 +32,7 @@ export function withUniqueIds(all: readonly HeldCheck[], report: ClashReport): H
     suffixes.set(given, suffix);
     const id = `${given}-${suffix}`;
     byId.set(id, { ...held, check: { ...held.check, id } });
-    report.warn(held, `${clashText(given, rival)}, so it runs as ${quote(id)}`);
+    report.note(held, `${clashText(given, rival)}, so it runs as ${quote(id)}`);
   };
   for (const later of all) {
     const { id } = later.check;
@@ -40,7 +40,7 @@ export function withUniqueIds(all: readonly HeldCheck[], report: ClashReport): H
     byId.set(id, later);
     if (earlier === undefined) continue;
     if (isReplaced(earlier, later))
-      report.warn(
+      report.note(
         later,
         `the check ${quote(id)} replaces ${earlier.file === later.file ? "an earlier one in this file" : `that of ${earlier.file}`}`,
       );

@@ -28,7 +28,10 @@ const UNUSABLE: ReadonlyMap<string, RegExp> = new Map([
 const RESULTS_MAX = 1_000;
 
 export interface FileReport {
-  warn(text: string): void;
+  /** For a reading that costs nobody an answer. */
+  note(text: string): void;
+  /** V31: for what Consul's clients would get, and ours don't. */
+  differs(text: string): void;
   /** For a mistake after which the rest of the definition can still be read. Others are thrown. */
   mistake(text: string): void;
   /** For a mistake by which nothing is lost. A reload refuses it, as Consul does, but nothing becomes critical. */
@@ -41,28 +44,31 @@ export interface FileReport {
  */
 export function serviceIn(block: HclBlock, report: FileReport): Registration | undefined {
   if (CONNECT_KINDS.test(textAt(block, "kind"))) {
-    report.warn(
+    report.differs(
       `the service ${quote(textAt(block, "name"))} is ignored, because it is a proxy or gateway of Connect`,
     );
     return undefined;
   }
   const items = withoutComments(block, report).filter(([name]) => !/^checks?$/i.test(name));
-  const { weights, ...own } = objectOf(items);
+  const { ports, weights, ...own } = objectOf(items);
   const checks = definitionsAt(block, "check").map((each) => checkObjectOf(each, report));
   // A file's default for each weight is 1, and a request's is 0.
   const body = {
     ...own,
+    ...portOf(ports, own, report),
     checks,
     weights: typeof weights === "object" ? { passing: 1, warning: 1, ...weights } : weights,
   };
   const fields = fieldsOf("service", body, report);
   const connect = fields.object("Connect");
-  if (connect !== undefined) report.warn('"connect" of a service is ignored');
+  const subject = `of the service ${quote(textAt(block, "name"))}`;
+  if (connect !== undefined) report.differs(`"connect" ${subject} is ignored`);
+  if (fields.text("SocketPath") !== "") report.differs(`"socket_path" ${subject} is ignored`);
   for (const name of ["Native", "SidecarService"]) connect?.take(name);
   if (connect?.take("Proxy") !== undefined)
     report.harmlessMistake('"proxy" of "connect" is unknown');
   connect?.finish();
-  fields.passOver("Proxy SocketPath Ports");
+  fields.passOver("Proxy");
   const read: Check[] = [];
   const registration = readRegistration(fields, (given, id, name) => {
     const check = checkIn(given, id, name, report);
@@ -74,6 +80,25 @@ export function serviceIn(block: HclBlock, report: FileReport): Registration | u
   const problem = registrationProblem(service);
   if (problem !== undefined) throw invalid(problem);
   return { ...service, checks: read };
+}
+
+/** Since 1.22, a service of Consul may have several named ports. Clients that know only one get the default. */
+function portOf(ports: unknown, own: Record<string, unknown>, report: FileReport): object {
+  const all = new Fields("a service", { ports }).objects("Ports").map((fields) => {
+    const [name, port] = [required(fields, "Name"), fields.number("Port")];
+    const isDefault = fields.boolean("Default");
+    fields.finish();
+    return { name, port, isDefault };
+  });
+  if (all.length === 0) return {};
+  if (own["port"]) throw invalid("a service has either port or ports, not both");
+  const [chosen, ...more] = all.filter(({ isDefault }) => isDefault);
+  if (chosen === undefined || chosen.port === 0 || more.length > 0)
+    throw invalid("exactly one of ports must have default = true, and a port");
+  report.differs(
+    `the service ${quote(own["name"])} has only its default port, without a name; define a service for each other one of "ports"`,
+  );
+  return { port: chosen.port };
 }
 
 /** A check outside of a service. @throws CaucusError `invalid_argument` */
@@ -116,7 +141,7 @@ export function isLikeCheck({ items }: HclBlock): boolean {
 
 function fieldsOf(kind: string, body: object, report: FileReport): Fields {
   return new Fields(`a ${kind}`, body, {
-    ignored: (name) => report.warn(`${quote(name)} of a ${kind} is ignored`),
+    ignored: (name) => report.note(`${quote(name)} of a ${kind} is ignored`),
     unknown: (name) => report.mistake(`${quote(name)} is unknown`),
   });
 }
@@ -142,6 +167,8 @@ function objectOf(items: HclBlock["items"], isMap = false): Record<string, unkno
   }
   const plain = (key: string, values: readonly HclValue[]): unknown => {
     const blocks = blocksOf(values.flat()) ?? [];
+    if (blocks.length > 0 && !isMap && key === "ports")
+      return blocks.map((each) => objectOf(each.items));
     if (blocks.length > 0)
       return objectOf(
         blocks.flatMap((each) => each.items),
@@ -164,7 +191,7 @@ function objectOf(items: HclBlock["items"], isMap = false): Record<string, unkno
 function checkObjectOf(block: HclBlock, report: FileReport): object {
   const items = withoutComments(block, report, "notes").filter(([name, value]) => {
     const isUnusable = typeof value === "string" && UNUSABLE.get(keyOf(name))?.test(value) === true;
-    if (isUnusable) report.warn(`${quote(name)} of a check is ignored, as it is ${quote(value)}`);
+    if (isUnusable) report.note(`${quote(name)} of a check is ignored, as it is ${quote(value)}`);
     return !isUnusable;
   });
   const { id, ...others } = objectOf(items);
@@ -172,17 +199,17 @@ function checkObjectOf(block: HclBlock, report: FileReport): object {
 }
 
 /** Consul takes the address of all interfaces in a file, though not in a request. */
-function withReachableAddress(service: Registration, { warn }: FileReport): Registration {
+function withReachableAddress(service: Registration, { note }: FileReport): Registration {
   const { address } = service;
   const { host = address, port = 0 } =
     parseAddress(address) ?? parseAddress(`${address}:0`, 0) ?? {};
   if (!parseIp(host)?.every((octet) => octet === 0)) return service;
-  warn(`the address ${quote(address)} is replaced by that of the node`);
+  note(`the address ${quote(address)} is replaced by that of the node`);
   return { ...service, address: "", port: service.port || port };
 }
 
 /** More would need state level 13, and a file must work at any level. */
-function withinLimits(check: Check, { warn }: FileReport): Check {
+function withinLimits(check: Check, { differs }: FileReport): Check {
   const limited = {
     ...check,
     removeAfterMs: Math.min(check.removeAfterMs, TIME_MS_MAX),
@@ -191,7 +218,7 @@ function withinLimits(check: Check, { warn }: FileReport): Check {
     failuresToFail: Math.min(check.failuresToFail, RESULTS_MAX),
   };
   if (!isDeepStrictEqual(limited, check))
-    warn(
+    differs(
       `the check ${quote(check.id)} is limited to 14 days until a deregistration, and to ${RESULTS_MAX} results in a row`,
     );
   return limited;
@@ -202,6 +229,6 @@ function checkIn(fields: Fields, id: string, name: string, report: FileReport): 
   const setting = NOT_RUN.find((each) => [fields.take(each) ?? []].flat().some(Boolean));
   if (setting === undefined) return withinLimits(readCheck(fields, id, name), report);
   const output = `Caucus does not run a check with ${setting}; replace it with one of HTTP, TCP or gRPC, or send heartbeats to one with a TTL`;
-  report.warn(`the check ${quote(id)} counts as critical. ${output}`);
+  report.differs(`the check ${quote(id)} counts as critical. ${output}`);
   return newCheck({ id: checkedId(id), name, type: "manual", notes: fields.text("Notes"), output });
 }

@@ -1,19 +1,20 @@
 /** How a read of the catalog or of health is answered: rights, waiting, headers and the shared body. */
 
+import { CaucusError } from "@caucus/base";
 import { type AclRights, aclAllows, spellingOf } from "@caucus/kv/internal";
 import {
   type Catalog,
   foldCase,
   indexOfTopic,
-  type Registry,
   type RegistryNode,
   type ServiceEntry,
   type Topic,
 } from "@caucus/registry";
 import { entriesOfName, isImplicit, isOwnApi, registeredName } from "@caucus/registry/internal";
+import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import { invalid, OF_REGISTRY, registryOf, sendLong, userOf } from "@caucus/server/internal/http";
 import { OF_BLOCKING, type Query } from "../calls/query.ts";
-import type { ConsulContext } from "../calls/routes.ts";
+import type { ConsulConfig, ConsulContext } from "../calls/routes.ts";
 import {
   type ConsulCall,
   type ConsulRoutes,
@@ -139,13 +140,12 @@ async function waitAsAsked(
 ): Promise<void> {
   const { registry } = registryOf(config);
   const { index, waitMs } = query.blocking();
-  if (mustCatchUp(registry, query, index)) await registry.catchUp();
+  await catchUpAsAsked(query, config, index);
   if (index === 0) return;
   const scene = await sceneNow();
   const { catalog } = scene;
   const first = indexOf(read, scene);
   if (first > index) return;
-  // Discovery outlasts the quorum, so a node that is cut off answers from its copy, and says so.
   const rules = {
     waitMs,
     consistency: "local",
@@ -160,15 +160,28 @@ async function waitAsAsked(
       await registry.wait(topic, seen, BEYOND_WAIT_MS, signal);
     }
   });
-  if (registry.isCutOff && mustCatchUp(registry, query, 0)) await registry.catchUp();
+  if (registry.isCutOff) await catchUpAsAsked(query, config, 0);
 }
 
-function mustCatchUp(registry: Registry, query: Query, index: number): boolean {
-  const staleMsMax = query.durationMs("max_stale");
-  const isTooOld =
-    staleMsMax > 0 && (registry.sinceContactMs ?? Number.POSITIVE_INFINITY) > staleMsMax;
-  const wantsLeader = query.has("consistent") || query.has("leader");
-  return index > registry.catalog().head.index || isTooOld || wantsLeader;
+/** V32: a node that is cut off answers from its copy only those who have accepted an old answer. */
+async function catchUpAsAsked(query: Query, config: ConsulConfig, index: number): Promise<void> {
+  const { registry } = registryOf(config);
+  const ageMs = registry.sinceContactMs ?? Number.POSITIVE_INFINITY;
+  const askedMs = query.durationMs("max_stale");
+  const mustCatchUp =
+    index > registry.catalog().head.index ||
+    (askedMs > 0 && ageMs > askedMs) ||
+    query.has("consistent") ||
+    query.has("leader");
+  const takesOld =
+    askedMs > 0 || query.has("stale") || query.has("cached") || ageMs <= config.consul.staleMsMax();
+  try {
+    if (registry.isCutOff && (mustCatchUp || !takesOld))
+      await registry.regainContact(ELECTION_WAIT_MS);
+    if (mustCatchUp) await registry.catchUp();
+  } catch (thrown) {
+    throw new CaucusError("no_leader", `No cluster leader: ${CaucusError.from(thrown).message}`);
+  }
 }
 
 function topicOf({ topic }: RegistryRead, scene: Scene): Topic {

@@ -45,7 +45,8 @@ export function readService(
   // Even an empty one asks for a proxy.
   if (connect?.take("SidecarService") !== undefined || connect?.isEmpty === false)
     throw invalid(`Connect must be empty: ${NO_CONNECT}`);
-  fields.refuse("SocketPath Ports", "it is not supported");
+  fields.refuse("SocketPath", "it is not supported");
+  fields.refuse("Ports", "an instance has one Port, so register an instance for each");
   // Only a service mesh goes by it.
   fields.passOver("Locality");
   refuseScopes(fields);

@@ -1,5 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import { type AnySchema, type FlagsOf, optionName } from "@caucus/cli-base/internal";
+import { type AnySchema, declared, type FlagsOf, optionName } from "@caucus/cli-base/internal";
 import {
   CONSUL_DEFAULTS,
   type ConsulOptions,
@@ -30,11 +30,15 @@ export const CONSUL_SCHEMA = {
     appliesTo: "agent",
     doc: "With a secret: a file with the default token for Consul clients on loopback that send none. It is read again every few seconds.",
   },
+  consulDiscoveryMaxStaleMs: declared(
+    { default: 0, min: 0, max: Number.MAX_SAFE_INTEGER, unit: "ms" },
+    "Consul's discovery_max_stale: for this long after its last contact with the leader, a node that is cut off answers default reads of the catalog and of health from its copy, instead of with 500.",
+  ),
   consulConfigDir: {
     type: "path",
     placeholder: "DIR",
     defaultText: "none",
-    doc: "A directory with Consul's service and check definitions, in HCL or JSON. It is read again on SIGHUP and on consul reload. Other settings in its files are ignored, and named in the log.",
+    doc: "A directory with Consul's service and check definitions, in HCL or JSON. It is read again on SIGHUP and on consul reload. Of their other settings, only dns_config.only_passing and discovery_max_stale count; caucus doctor names those that would change answers.",
   },
 } as const satisfies AnySchema;
 
@@ -47,6 +51,7 @@ export function consulSettings(flags: ConsulFlags): Required<ConsulOptions> {
     version: flags.consulVersion,
     allowsTokenInUrl: flags.consulTokenInUrl,
     defaultToken: undefined,
+    staleMsMax: () => flags.consulDiscoveryMaxStaleMs,
   };
   const problem = consulProblem(options);
   if (problem === undefined) return options;

@@ -48,6 +48,11 @@ export const DNS_SCHEMA = {
         excludes: ["dnsRole", "dnsTokenFile"],
         doc: "DNS serves what Consul's anonymous token may read.",
       },
+      dnsOnlyPassing: {
+        type: "flag",
+        default: false,
+        doc: "DNS leaves out instances with a warning too, like Consul with only_passing.",
+      },
       ...flagsOfTable(DNS_OPTIONS, "dns"),
     },
   ),
@@ -65,5 +70,6 @@ export function dnsSettings(flags: DnsFlags): DnsSettings | undefined {
   }
   const { dnsAnonymous: isAnonymous, dnsRole: role, dnsTokenFile: file } = flags;
   const token = isAnonymous || file !== undefined ? { file } : undefined;
-  return { ...valuesOfTable(DNS_OPTIONS, flags, "dns"), domain, role, token };
+  const isOnlyPassing = (): boolean => flags.dnsOnlyPassing;
+  return { ...valuesOfTable(DNS_OPTIONS, flags, "dns"), domain, role, token, isOnlyPassing };
 }

@@ -6,6 +6,7 @@ import {
   type Registration,
   type RegistryCommand,
 } from "@caucus/kv/registry";
+import { asDeclared, newCheck } from "../core/definitions.ts";
 import type { Follower } from "./follower.ts";
 
 export interface AttachedCheck {
@@ -22,6 +23,17 @@ const MARK = ["Caucus-Check-Source", "file"] as const;
 
 const NONE: readonly AttachedCheck[] = [];
 
+/** A misspelt id may have been meant for any instance of the node, which would pass without its check. */
+export const UNKNOWN_INSTANCE_CHECK: Check = asDeclared(
+  newCheck({
+    id: "_file_mistake_service_id",
+    name: "Unknown service_id in a service file",
+    type: "manual",
+    output:
+      "A check in --consul-config-dir has a service_id that nobody has registered. The node's log names it; register that instance, or correct the file and reload",
+  }),
+);
+
 export interface AttachedChecksParts {
   readonly declared: () => readonly Registration[];
   /** The same array for as long as nothing changes. */
@@ -35,6 +47,8 @@ export class AttachedChecks {
   readonly #parts: AttachedChecksParts;
   /** The life of the instance in which the check has been set. */
   readonly #setIn = new WeakMap<AttachedCheck, string>();
+  /** The ids in the settings that this process has seen as instances. */
+  #seen: ReadonlySet<string> = new Set();
   /** The settings whose former checks have been removed, and from which cluster. */
   #tidied: { readonly all: readonly AttachedCheck[]; readonly origin: unknown } | undefined;
 
@@ -46,6 +60,20 @@ export class AttachedChecks {
   /** Whether an instance has come that still lacks its checks. */
   get isDue(): boolean {
     return (this.#parts.attachedChecks?.() ?? NONE).some((each) => this.#dueLifeOf(each));
+  }
+
+  /** The checks whose instance has not existed since they were read. Call it only with a loaded copy. */
+  unknown(): readonly AttachedCheck[] {
+    const { attachedChecks, declared, follower } = this.#parts;
+    const all = attachedChecks?.() ?? NONE;
+    const exists = (id: string): boolean => {
+      const instance = follower.catalog.instance(this.#node, id);
+      // One that only earlier settings had is about to be removed.
+      return instance?.isDeclared === false || declared().some((each) => each.id === id);
+    };
+    const ids = all.map(({ instance }) => instance);
+    this.#seen = new Set(ids.filter((id) => this.#seen.has(id) || exists(id)));
+    return all.filter(({ instance }) => !this.#seen.has(instance));
   }
 
   /** Rejects if a write is refused, after all others have been tried. */

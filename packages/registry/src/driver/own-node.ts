@@ -14,7 +14,7 @@ import { isDeclaredCheck } from "../core/definitions.ts";
 import { withHostAsAddress } from "../core/places.ts";
 import { factsTextOf, gossips } from "../core/presence/fleet-agents.ts";
 import { FLEET_RENEW_EVERY_MS, mark, RENEW_EVERY_MS } from "../core/presence/presences.ts";
-import { type AttachedCheck, AttachedChecks } from "./attached-checks.ts";
+import { type AttachedCheck, AttachedChecks, UNKNOWN_INSTANCE_CHECK } from "./attached-checks.ts";
 import type { Follower } from "./follower.ts";
 import { OwnRegistrations } from "./own-registrations.ts";
 import type { Pauses } from "./pauses.ts";
@@ -67,6 +67,7 @@ export class OwnNode {
   #tidied: readonly Registration[] | undefined;
   #contactMs: number | undefined;
   #refusal: string | undefined;
+  #unknownIds: string | undefined;
   #wake: () => void = () => {};
 
   constructor(parts: OwnNodeParts) {
@@ -99,6 +100,11 @@ export class OwnNode {
 
   get warning(): string | undefined {
     return this.rivalry ?? this.#refusal;
+  }
+
+  /** V21: why the node is critical although its files could be read. */
+  get unknownIds(): string | undefined {
+    return this.#unknownIds;
   }
 
   /**
@@ -216,7 +222,7 @@ export class OwnNode {
     const { catalog, origin } = this.#parts.follower;
     const { createIndex, name } = record;
     const declared = this.#parts.declared();
-    const checks = this.#parts.declaredChecks?.() ?? [];
+    const checks = [...this.#checksOfUnknownIds(), ...(this.#parts.declaredChecks?.() ?? [])];
     const life = `${origin} ${createIndex}`;
     const removals = this.#removals(record, declared, checks);
     if (this.#done?.life === life && this.#tidied === declared && removals.length === 0) return;
@@ -249,6 +255,16 @@ export class OwnNode {
     );
     if (failed !== undefined) throw failed.reason;
     if (commands.length === 0) this.#tidied = declared;
+  }
+
+  #checksOfUnknownIds(): Check[] {
+    const [first] = this.#attached.unknown();
+    const text =
+      first &&
+      `--consul-config-dir: the check ${JSON.stringify(first.check.id)} has the service_id ${JSON.stringify(first.instance)}, which no file has, so this node with all its instances is critical until somebody registers that instance`;
+    if (text !== undefined && text !== this.#unknownIds) this.#parts.logger.warn(text);
+    this.#unknownIds = text;
+    return text === undefined ? [] : [UNKNOWN_INSTANCE_CHECK];
   }
 
   /**

@@ -65,6 +65,7 @@ export class Registry {
   readonly #suspicions = new Suspicions();
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   #wasCutOff = false;
+  #regaining: Promise<void> | undefined;
   #available = new WeakMap<ServiceView, readonly ServiceEntry[]>();
 
   /** Begins to follow the cluster. */
@@ -141,6 +142,23 @@ export class Registry {
   }
 
   /**
+   * @internal For a node that is cut off: resolves once it has caught up. It tries once, and again until its
+   * last contact is `holdMs` ago, so that an election fails no read. All who wait share the attempts.
+   */
+  regainContact(holdMs: number): Promise<void> {
+    const attempt = (): Promise<void> =>
+      this.catchUp().catch(async (thrown: unknown) => {
+        if (this.#pauses.isStopped || (this.sinceContactMs ?? holdMs) >= holdMs) throw thrown;
+        await this.#pauses.wait(LOOK_EVERY_MS);
+        return attempt();
+      });
+    this.#regaining ??= attempt().finally(() => {
+      this.#regaining = undefined;
+    });
+    return this.#regaining;
+  }
+
+  /**
    * Resolves once the topic's index is above `index`, after `waitMs`, or when the signal is aborted. A
    * copy that is behind `index` catches up first, and an index that the cluster never had is not waited for.
    */
@@ -198,7 +216,8 @@ export class Registry {
   }
 
   warnings(): readonly string[] {
-    return [this.#follower.refusal, this.#own.warning, this.#keeper?.warning].filter(
+    const { unknownIds, warning: ofNode } = this.#own;
+    return [this.#follower.refusal, ofNode, unknownIds, this.#keeper?.warning].filter(
       (warning) => warning !== undefined,
     );
   }

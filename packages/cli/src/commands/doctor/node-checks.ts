@@ -38,6 +38,23 @@ export function warningsOf(check: keyof typeof OF_CHECK): (node: SurveyedNode) =
       });
 }
 
+const OF_CONSUL_FILES = "--consul-config-dir: ";
+
+/** V31. Undefined for a warning about anything else. */
+export function judgeConsulFiles(reason: string): Verdict | undefined {
+  if (!reason.startsWith(OF_CONSUL_FILES)) return undefined;
+  return / is critical\b/.test(reason)
+    ? problem(reason, 'correct the file, and run "consul reload"')
+    : warning(
+        reason,
+        'if your clients can do without it, take it out of the file, and run "consul reload"',
+      );
+}
+
+export function checkConsulFiles({ readiness }: SurveyedNode): Verdict[] {
+  return readiness.reasons.flatMap((reason) => judgeConsulFiles(reason) ?? []);
+}
+
 /** A leader stays ready with this warning, since no other node would serve better. */
 const READ_STALL = "the leader can't confirm reads";
 
@@ -49,7 +66,7 @@ export function checkHealth({ metrics, readiness, view, whyNoMetrics }: Surveyed
   const { ready, reasons } = readiness;
   const stalls = reasons.filter((reason) => reason.startsWith(READ_STALL));
   const untold = reasons
-    .filter((reason) => !stalls.includes(reason))
+    .filter((reason) => !stalls.includes(reason) && !reason.startsWith(OF_CONSUL_FILES))
     .filter((reason) => !Object.values(OF_CHECK).some((start) => reason.startsWith(start)))
     .filter((reason) => whyNoMetrics !== undefined || !TOLD_BY_METRICS.test(reason));
   const verdicts = ready
