@@ -39,8 +39,8 @@ export {
   deletionIn,
   hasEndedWithKey,
   isBeingDeleted,
-  isLosingKeys,
   isWithinReach,
+  mustEndLater,
   openDeletion,
 } from "./core/deletions/open-deletion.ts";
 export { resultOfDeletion } from "./core/deletions/sliced-deletion.ts";

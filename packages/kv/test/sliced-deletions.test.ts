@@ -8,16 +8,12 @@ import {
   type Command,
   type CommandResult,
   decodeCommand,
-  decodeResult,
-  encodeResult,
   HistoryHash,
   type KeyRange,
-  type LeaderStamps,
+  KNOWN_STATE_LEVEL,
   listRecords,
-  prefixEnd,
   readEvents,
   readTransaction,
-  type SessionTag,
   type StateReader,
   type Txn,
   wrapCommand,
@@ -33,16 +29,18 @@ import {
   stateBefore,
 } from "../src/internal.ts";
 import { recordKind } from "../src/model/key-layout.ts";
-import { decodeLease } from "../src/wire/lease-codec.ts";
 import { record } from "../testing/arbitraries.ts";
 import { put, SecuredState } from "./secured-state.ts";
+import {
+  ALL,
+  causeOf,
+  contentOf,
+  deletion,
+  type Sending,
+  SlicingState,
+  under,
+} from "./slicing-state.ts";
 
-const ALL: KeyRange = { from: new Uint8Array(0), to: undefined };
-const under = (prefix: string): KeyRange => ({
-  from: encodeUtf8(prefix),
-  to: prefixEnd(encodeUtf8(prefix)),
-});
-const deletion = (prefix: string): Command => ({ kind: "delete-range", ...under(prefix) });
 const txn = (...success: Txn["success"]): Txn => ({
   kind: "transact",
   conditions: [],
@@ -56,53 +54,7 @@ const leased = (key: string, lease: bigint, ttlMs?: number): Command => ({
   ttlMs,
   conditions: [],
 });
-const causeOf = (result: CommandResult) =>
-  result.kind === "refused" ? (result.deferral?.cause ?? result.reason) : "ok";
-
-interface Sending extends Partial<LeaderStamps> {
-  readonly session?: SessionTag;
-  readonly countedBytes?: number;
-}
-
-/** A range of more than two keys is sliced. */
-class SlicingState extends SecuredState {
-  constructor(...keys: string[]) {
-    super(14);
-    for (const key of keys) this.send(put(key));
-  }
-
-  send(command: Command, { countedBytes, session, ...stamps }: Sending = {}): CommandResult {
-    const data = encodeSliced(command, session, { keysMax: 2, countedBytes });
-    const outcome = applyEnvelope(this.state, wrapCommand(data, stamps));
-    assert.ok(outcome.kind === "applied");
-    return decodeResult(encodeResult(outcome.result));
-  }
-
-  slice(keysMax = 1, stamps: Sending = {}): void {
-    assert.equal(this.send({ kind: "continue-deletion", keysMax }, stamps).kind, "done");
-  }
-
-  finish(): void {
-    while (openDeletion(this.state)) this.slice();
-  }
-}
-
-const fourKeys = () => new SlicingState("a/1", "a/2", "a/3", "a/4", "b");
-
-/** All records that slices must leave as they would be without them. A lease's `onlyKey` is only a hint. */
-function contentOf({ state }: SecuredState) {
-  const rows = state.scan({ ...ALL, limit: 10_000 }).flatMap(({ key, value }) => {
-    const [kind, name] = [recordKind(key), latin1(key)];
-    if (kind === "events" || name === "mdeletions" || name === "mcounters") return [];
-    return [[name, kind === "lease" ? { ...decodeLease(value), onlyKey: 0 } : latin1(value)]];
-  });
-  const { history, ...counters } = state.counters;
-  const from = { revision: Math.max(1, history.compactedRevision), part: 0 };
-  const events = readEvents(state, from, 10_000).flatMap(({ elapsedMs, events, revision }) =>
-    events.map((event) => ({ ...event, key: latin1(event.key), elapsedMs, revision })),
-  );
-  return { rows, counters, events, revisions: history.revisions };
-}
+const fourKeys = () => new SlicingState(["a/1", "a/2", "a/3", "a/4", "b"]);
 
 const KEYS = ["a/1", "a/2", "a/3", "a/x", "a/y", "b/1", "b/2", "b/3", "b/x", "c"];
 const anyName = fc.constantFrom(...KEYS);
@@ -175,7 +127,7 @@ test("K190, K191: slices give the answers, the reads and at last the state of a 
   const seen = { begun: 0, touches: 0, between: 0 };
   const steps = fc.array(fc.tuple(anyStep, anyRange), { minLength: 30, maxLength: 70 });
   const property = fc.property(steps, (all) => {
-    const [sliced, model] = [new SlicingState(), new SecuredState(14)];
+    const [sliced, model] = [new SlicingState(), new SecuredState(KNOWN_STATE_LEVEL)];
     const counts = new KeyCounts(sliced.state, 2);
     const results = new Map<number, CommandResult>();
     const start = [1n, 2n, 3n].map(
@@ -309,7 +261,7 @@ test("K193: neither a compaction nor a hash reaches an open deletion", () => {
 });
 
 test("K194: a put waits for the quota that the deletion frees, and another quota refuses at once", () => {
-  const sliced = new SlicingState("a/1", "a/2", "a/3", "b");
+  const sliced = new SlicingState(["a/1", "a/2", "a/3", "b"]);
   for (const [prefix, keysMax] of [
     ["a", 3],
     ["b", 1],
@@ -332,7 +284,7 @@ test("K195: under a limit of disk space, a large range is counted first, and sli
 });
 
 test("K195: deletions that follow each other under one stamp share its space", () => {
-  const sliced = new SlicingState("a/1", "a/2", "a/3", "b/1", "b/2", "b/3");
+  const sliced = new SlicingState(["a/1", "a/2", "a/3", "b/1", "b/2", "b/3"]);
   const counted = { copyingBytesMax: 10_000, countedBytes: 4_000 };
   assert.equal(causeOf(sliced.send(deletion("a/"), counted)), "begun");
   sliced.finish();

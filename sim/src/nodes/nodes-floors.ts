@@ -119,6 +119,7 @@ export const NODES_FLOORS = {
   "read from before a deletion": 8,
   "caller of a deletion answered": 60,
   "lease expired beside a deletion": 9,
+  "host of a session failed beside a deletion": 5,
   "token accepted": 220,
   "token revoked": 80,
   "token refused": 280,

@@ -1,5 +1,6 @@
 /** A node of the registry on which sessions depend, with a check of its own and one of an instance. */
-import type { PointReader } from "@caucus/kv";
+import { encodeUtf8 } from "@caucus/base";
+import type { Command, PointReader } from "@caucus/kv";
 import { NODE_ALIVE_CHECK } from "@caucus/kv/internal";
 import { type Check, type RegistryCommand, readRegistryNode } from "@caucus/kv/registry";
 import { NODE_EXISTS } from "./checkers/consul-sessions.ts";
@@ -47,6 +48,26 @@ export function commandsToRegister(node: string): readonly RegistryCommand[] {
       checkId: NODE_CHECK,
       check: passing(NODE_CHECK),
     },
+  ];
+}
+
+/** Registers a node with a session that ends at each of its failures, and that holds these keys. */
+export function commandsToHold(
+  node: string,
+  id: string,
+  behavior: "release" | "delete",
+  keys: readonly string[],
+): readonly Command[] {
+  const checks = { nodeChecks: [NODE_ALIVE_CHECK, NODE_CHECK], serviceChecks: [SERVICE_CHECK] };
+  const session = { id, name: "", node, behavior, lockDelayNs: 10n ** 9n, ttl: "", ...checks };
+  const operations = keys.map((name) => {
+    const key = encodeUtf8(name);
+    return { verb: "lock", key, value: key, flags: 0n, index: 0, session: id } as const;
+  });
+  return [
+    ...commandsToRegister(node),
+    { kind: "create-consul-session", session, ttlMs: 60_000 },
+    { kind: "consul-txn", operations },
   ];
 }
 

@@ -118,7 +118,7 @@ const CLUSTER_SCHEMA = {
     ...HELD_LEVELS,
     defaultText: "the level rises once all members know a higher one",
     appliesTo: "member",
-    doc: "Keeps the state level (cluster version) from rising above this, so that an upgrade can be rolled back: 12 for 0.7.0. Give it to every member, from its first start with the new version.",
+    doc: "Keeps the state level (cluster version) from rising above this, so that an upgrade can be rolled back: 14 for 0.9.0. Give it to every member, from its first start with the new version.",
   },
   join: {
     type: "address-list",

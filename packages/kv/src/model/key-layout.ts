@@ -26,7 +26,7 @@
  */
 import { DecodeError, encodeUtf8, SlabPool } from "@caucus/base";
 import { AUTH_TABLES, type AuthTable } from "./auth-command.ts";
-import { compareBytes } from "./key-range.ts";
+import { compareBytes, type KeyRange } from "./key-range.ts";
 import { LEASE_ID_MAX } from "./lease-command.ts";
 
 const AUTH = 0x61;
@@ -302,6 +302,12 @@ export function attachmentKey(lease: bigint, key: Uint8Array): Uint8Array {
 /** Returns the user's key within a key from `attachmentKey`, as a view. */
 export function attachedKey(stateKey: Uint8Array): Uint8Array {
   return stateKey.subarray(9);
+}
+
+/** Returns the bounds of the attachments of a lease's keys in a range. */
+export function attachmentBounds(lease: bigint, { from, to }: KeyRange): KeyRange {
+  const end = to === undefined ? attachmentsEnd(lease) : attachmentKey(lease, to);
+  return { from: attachmentKey(lease, from), to: end };
 }
 
 /** Returns the end of the attachment keys of a lease. */

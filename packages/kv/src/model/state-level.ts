@@ -75,7 +75,11 @@ export const STATE_LEVEL = {
   textAddresses: 13,
   /** 0.9.0: a large range is deleted in slices, between which other entries are applied (K190 to K195). */
   slicedDeletions: 14,
+  /** 0.10.0: the end of a session, and so a change of health, does not wait for an open deletion (K196). */
+  promptHealth: 15,
+  /** Also 0.10.0: a disabled `cert:` stays out under etcd's rules, and a deleted role leaves its holders (K145). */
+  lastingDenials: 15,
 } as const;
 
 /** The newest state level that this build knows. */
-export const KNOWN_STATE_LEVEL = 14;
+export const KNOWN_STATE_LEVEL = 15;

@@ -26,7 +26,7 @@ import {
 } from "@caucus/kv";
 import {
   hasEndedWithKey,
-  isLosingKeys,
+  mustEndLater,
   subjectOfLeaseTime,
   subjectsOfLease,
 } from "@caucus/kv/internal";
@@ -317,7 +317,7 @@ export class LeaseKeeper {
   #end(reign: Reign): void {
     if (reign.ending !== undefined || this.#holdsEnds(reign)) return;
     const backlog = reign.clock.backlog(this.#parts.view().nowMs);
-    const mustWait = (lease: bigint): boolean => isLosingKeys(this.#parts.state, lease);
+    const mustWait = (lease: bigint): boolean => mustEndLater(this.#parts.state, lease);
     const leases = reign.clock.nextEnds(reign.pace.groupSize(backlog), mustWait);
     if (leases.length > 0) reign.ending = { leases, settled: this.#endGroup(reign, leases) };
   }

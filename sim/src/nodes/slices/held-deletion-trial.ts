@@ -4,7 +4,7 @@
  */
 import { CaucusError } from "@caucus/base";
 import { type Command, claimKey, type KeyRange, readLease, STATE_LEVEL } from "@caucus/kv";
-import { openDeletion } from "@caucus/kv/internal";
+import { leaseOfSession, openDeletion } from "@caucus/kv/internal";
 import type { WriteOptions, WriteResult } from "@caucus/node";
 import type { Dice } from "../../kernel/dice.ts";
 import { keyBytes } from "../../raft/client-wire.ts";
@@ -12,6 +12,7 @@ import { treeDeletion } from "../../raft/slices/range-draw.ts";
 import { leaderOf } from "../lease-trial.ts";
 import type { NodesCluster } from "../node-machine.ts";
 import type { NodeProcess } from "../node-process.ts";
+import { commandsToHold, failuresOf } from "../session-host.ts";
 import {
   countOf,
   getOf,
@@ -32,6 +33,8 @@ const SECOND_PREFIX = "s/";
 const RANGE: KeyRange = { from: keyBytes(PREFIX), to: claimKey(LOCK, WAITER) };
 const LAST_KEY = keyBytes("t/z");
 const OUTSIDE: KeyRange = { from: keyBytes("u"), to: keyBytes("v") };
+const HOST = "held-host";
+const SESSION = "0be1d000-0000-4000-8000-000000000000";
 const SHORT_TTL_MS = 2_000;
 const LONG_TTL_MS = 60_000;
 /** A request that needs no slice has this long, and one that waits for slices has the other time. */
@@ -68,6 +71,7 @@ export class HeldDeletionTrial {
     const { reference } = requests;
     const { level } = reference.countersAt(reference.index);
     if (this.#voters.length === 0 || level < STATE_LEVEL.slicedDeletions) return;
+    const hasSession = level >= STATE_LEVEL.promptHealth && (await this.#startSession());
     const prepared = await this.#prepare();
     if (prepared === undefined) return;
     requests.nextSliceMs = Infinity;
@@ -81,6 +85,7 @@ export class HeldDeletionTrial {
     if (isOpen) {
       waiting.push(...this.#touch(prepared));
       await this.#passBy(prepared);
+      if (hasSession) await this.#failHost();
       await this.#loseLeader();
     }
     const emptyDisk = this.#fillDisk();
@@ -199,6 +204,23 @@ export class HeldDeletionTrial {
     const hasExpired = await this.#until(2 * SHORT_TTL_MS, () => !readLease(stateImage, OTHER));
     this.#expect("N354: Other Leases Expire", hasExpired, `lease ${OTHER} has not ended`);
     if (hasExpired) this.#world.counters.add("lease expired beside a deletion");
+  }
+
+  async #startSession(): Promise<boolean> {
+    const behavior = this.#dice.pick(["release", "delete"] as const);
+    const commands = commandsToHold(HOST, SESSION, behavior, ["a/held", "t/held", "w/held"]);
+    for (const command of commands) if ((await this.#write(command)) instanceof Error) return false;
+    return true;
+  }
+
+  /** K196: the session ends with its host, although it holds a key that the deletion has yet to pass. */
+  async #failHost(): Promise<void> {
+    const { stateImage } = this.#leader as NodeProcess;
+    const wasOn = readLease(stateImage, leaseOfSession(SESSION)) !== undefined;
+    const answer = await this.#write(this.#dice.pick(failuresOf(HOST, stateImage)).command);
+    const hasWaited = answer instanceof CaucusError && answer.code === "timeout";
+    this.#expect("K196: Health Never Waits", !hasWaited, `a change of health got ${answer}`);
+    if (wasOn && !hasWaited) this.#world.counters.add("host of a session failed beside a deletion");
   }
 
   /** N353: a follower that is cut off answers local reads from before the deletion. */

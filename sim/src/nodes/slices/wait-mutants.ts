@@ -66,7 +66,11 @@ export const WAIT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "waits: a lease holds up the expiry of others",
-    node("leases/lease-keeper", "isLosingKeys(this.#parts.state, lease)", "false"),
+    node("leases/lease-keeper", "mustEndLater(this.#parts.state, lease)", "false"),
+  ),
+  mutant(
+    "waits: a change of health waits for a deletion",
+    kv("core/consul/end-sessions", "level >= STATE_LEVEL.promptHealth", "false"),
   ),
   mutant(
     "waits: a watch of other keys stops too",

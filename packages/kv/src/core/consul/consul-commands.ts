@@ -22,6 +22,7 @@ import { VARINT } from "../../wire/field-codec.ts";
 import { INSTANCE_RECORD } from "../../wire/registry-codec.ts";
 import { onKeys, type RequiredPermission, TO_HAVE_LEASES } from "../auth/required-permission.ts";
 import { type CommandFamily, done, type Executed, refused } from "../command-type.ts";
+import { checkLeasePassed } from "../deletions/open-deletion.ts";
 import { ttlProblem } from "../leases/lease-commands.ts";
 import { readLease, writeLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
@@ -94,6 +95,8 @@ function* create(
   const lease = leaseOfSession(session.id);
   if (readLease(state, lease) !== undefined)
     return refused(counters, "lease-exists", `lease ${lease} exists already`);
+  // K196: a slice would take the keys of an ended session from a new one with its id.
+  checkLeasePassed(state, lease);
   const grant = counters.leases.lastGrant + 1;
   writeLease(state, lease, {
     ttlMs,

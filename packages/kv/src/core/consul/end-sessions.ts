@@ -2,12 +2,15 @@
 import type { Steps } from "@caucus/base";
 import { leaseOfSession } from "../../model/consul-command.ts";
 import { dataKey, leaseKey } from "../../model/key-layout.ts";
+import { keyAfter } from "../../model/key-range.ts";
 import { LEASE_TTL_MAX_MS } from "../../model/lease-command.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
 import { keysOfLease } from "../auth/leased-keys.ts";
 import { changeHoldings } from "../auth/quota-records.ts";
 import { done, type Executed } from "../command-type.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
+import { listLeaseKeys, readLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { delayKey } from "./lock-delays.ts";
 import {
@@ -18,6 +21,7 @@ import {
 } from "./session-records.ts";
 
 const PAGE_SESSIONS = 64;
+const PAGE_KEYS = 1_000;
 /** What the records of one session count in a step, in `heldBytes`. */
 const SESSION_WORK: number = 4 * 1_024;
 
@@ -33,21 +37,25 @@ export interface LostDependency {
 export function* endSession(
   state: PendingState,
   counters: StateCounters,
-  { consulSession: session, keys, onlyKey, owner }: SessionLease,
+  record: SessionLease,
   kind: "expired" | "revoked",
   shared?: KeyChanges,
 ): Steps<Executed> {
+  const { consulSession: session, owner } = record;
   const lease = leaseOfSession(session.id);
   const changes = shared ?? new KeyChanges(state, counters);
   let delayed = 0;
-  for (const key of onlyKey ? [onlyKey] : keysOfLease(state, lease)) {
+  let keys = 0;
+  for (const key of heldKeys(state, counters, record)) {
     const stored = state.get(dataKey(key)) as Uint8Array;
     if (session.behavior === "delete") changes.deleteStored(key, stored, kind);
     else changes.release(key, stored);
     delayed += delayKey(state, key, session, counters.elapsedMs);
+    keys++;
     yield deletionWork(key, stored);
   }
   yield* changes.updateLeases();
+  if (keys < record.keys) uncountRest(state, lease);
   const after = shared ? counters : changes.finish();
   state.delete(leaseKey(lease));
   changeHoldings(state, owner, "leases", -1);
@@ -57,6 +65,33 @@ export function* endSession(
   yield SESSION_WORK;
   // The count is that of deleted keys, as at the end of any lease.
   return done(changeCounters(after, { leases }), session.behavior === "delete" ? keys : 0);
+}
+
+/** K196: a key that the open deletion has yet to pass is gone already, so the session no longer holds it. */
+function* heldKeys(
+  state: PendingState,
+  { deletion, level }: StateCounters,
+  { consulSession, onlyKey }: SessionLease,
+): Generator<Uint8Array> {
+  const lease = leaseOfSession(consulSession.id);
+  const rest = level >= STATE_LEVEL.promptHealth ? deletion?.rest : undefined;
+  if (rest === undefined) return yield* onlyKey ? [onlyKey] : keysOfLease(state, lease);
+  for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined; ) {
+    const page = listLeaseKeys(state, lease, from, PAGE_KEYS, rest.from);
+    yield* page;
+    const last = page[PAGE_KEYS - 1];
+    from = last && keyAfter(last);
+  }
+  if (rest.to !== undefined) yield* keysOfLease(state, lease, rest.to);
+}
+
+/** The slices remove these attachments, but will find no session whose sums they could lower. */
+function uncountRest(state: PendingState, lease: bigint): void {
+  const { keyBytes, keys } = readLease(state, lease) as SessionLease;
+  changeConsulHead(state, ({ heldKeyBytes, heldKeys }) => ({
+    heldKeys: heldKeys - keys,
+    heldKeyBytes: heldKeyBytes - keyBytes,
+  }));
 }
 
 /** K128: ends the sessions that depend on any of these, and returns the counters. */

@@ -4,7 +4,13 @@
  */
 import type { Steps } from "@caucus/base";
 import type { Deferral, OpenDeletion } from "../../model/deletion.ts";
-import { dataBounds, leaseId, recordKind, userKey } from "../../model/key-layout.ts";
+import {
+  attachmentBounds,
+  dataBounds,
+  leaseId,
+  recordKind,
+  userKey,
+} from "../../model/key-layout.ts";
 import { commonPart, isInside, prefixEnd, rangeOf } from "../../model/key-range.ts";
 import { type CommandResult, deferredResult } from "../../model/result.ts";
 import type { StateCounters } from "../../model/state-records.ts";
@@ -36,7 +42,9 @@ export function guardedCopy(state: StateReader): PendingState {
         const to = rows.to === restRows.to ? rest.to : rows.to && userKey(rows.to);
         throw new DeletionInTheWay(deletion, { from: userKey(rows.from), to });
       }
-      if (recordKind(range.from) === "attachment") checkLeasePassed(state, leaseId(range.from));
+      if (recordKind(range.from) !== "attachment") return;
+      const lease = leaseId(range.from);
+      if (commonPart(attachmentBounds(lease, rest), range)) checkLeasePassed(state, lease);
     },
   };
   return copy;

@@ -1,9 +1,11 @@
 /** What readers must know of an open deletion: its keys are gone since its revision, but some are still stored. */
 import type { Deferral, OpenDeletion } from "../../model/deletion.ts";
-import { attachmentKey, attachmentsEnd } from "../../model/key-layout.ts";
+import { attachmentBounds } from "../../model/key-layout.ts";
 import { commonPart, isInside, type KeyRange } from "../../model/key-range.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { LeaseRecord } from "../../model/state-records.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
+import { readLease } from "../leases/lease-records.ts";
 import { readCounters } from "../state-meta.ts";
 
 /** Thrown by a read or a command that has touched what a deletion has yet to pass. */
@@ -57,8 +59,14 @@ export function checkPassed(reader: PointReader, range: KeyRange, revision?: num
 export function isLosingKeys(reader: StateReader, lease: bigint): boolean {
   const rest = openDeletion(reader)?.rest;
   if (rest === undefined) return false;
-  const to = rest.to === undefined ? attachmentsEnd(lease) : attachmentKey(lease, rest.to);
-  return reader.scan({ from: attachmentKey(lease, rest.from), to, limit: 1 }).length > 0;
+  return reader.scan({ ...attachmentBounds(lease, rest), limit: 1 }).length > 0;
+}
+
+/** Whether the end of the lease must wait for the open deletion. That of a session need not (K196). */
+export function mustEndLater(reader: StateReader, lease: bigint): boolean {
+  if (!isLosingKeys(reader, lease)) return false;
+  const isSession = readLease(reader, lease)?.consulSession !== undefined;
+  return !isSession || readCounters(reader).level < STATE_LEVEL.promptHealth;
 }
 
 /** K55: a disposable lease has ended with the revision that deleted its key, though its record remains. */

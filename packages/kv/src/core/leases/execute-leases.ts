@@ -22,7 +22,7 @@ import { changeHoldings } from "../auth/quota-records.ts";
 import { done, type Executed, refused } from "../command-type.ts";
 import { endSession } from "../consul/end-sessions.ts";
 import type { SessionLease } from "../consul/session-records.ts";
-import { hasEndedWithKey } from "../deletions/open-deletion.ts";
+import { checkLeasePassed, hasEndedWithKey } from "../deletions/open-deletion.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import { reachAt } from "../keys/reach.ts";
 import type { PendingState } from "../pending-state.ts";
@@ -80,6 +80,8 @@ function grantLease(
   // Only somebody who gave such an id himself can have taken it.
   while (wanted === 0n && readLease(state, chosenId(grant)) !== undefined) grant++;
   const lease = wanted === 0n ? chosenId(grant) : wanted;
+  // K196: a slice would take the keys of an ended session from a new lease with its id.
+  checkLeasePassed(state, lease);
   writeLease(state, lease, {
     ttlMs,
     remainingMs: ttlMs,

@@ -2,8 +2,7 @@
 
 import {
   attachedKey,
-  attachmentKey,
-  attachmentsEnd,
+  attachmentBounds,
   dataKey,
   LEASE_BOUNDS,
   leaseId,
@@ -78,7 +77,8 @@ export function listLeaseKeys(
   lease: bigint,
   from: Uint8Array,
   limit: number,
+  to?: Uint8Array,
 ): readonly Uint8Array[] {
-  const bounds = { from: attachmentKey(lease, from), to: attachmentsEnd(lease) };
+  const bounds = attachmentBounds(lease, { from, to });
   return reader.scan({ ...bounds, limit }).map(({ key }) => attachedKey(key));
 }

@@ -47,6 +47,10 @@ function* executeLimited(
     const half = { ...command, leases: command.leases.slice(0, command.leases.length >> 1) };
     return yield* executeLimited(state, counters, { ...allowed, command: half }, stamps);
   }
+  // K196: a compaction would have to wait for the open deletion, and a change of health must not.
+  const isPrompt = counters.deletion !== undefined && counters.level >= STATE_LEVEL.promptHealth;
+  if (isPrompt && mayEndSessions(command))
+    return yield* executeMetered(state, counters, allowed, new SpaceMeter(Infinity, true));
   // K151: the two cases in which the history gives way.
   const isInevitable = principal?.kind === "member" || mayEndSessions(command);
   const denial = authorize({ state, ...counters }, principal, [toHave("history:compact")]);
