@@ -50,7 +50,16 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
 
   assert.equal((await run("auth user set cert:app --disabled")).err, "");
   await run("auth settings --etcd-users on");
-  assert.match((await run("auth user set cert:app --disabled")).err, /no effect.*Set user:app/);
+  const roles = await run("auth user set cert:app --roles reader");
+  assert.match(`${roles.code} ${roles.err}`, /^[1-9]\d* .*no effect.*user:COMMON-NAME/);
+  for (const line of ["auth user set cert:app", "auth user delete cert:app"])
+    assert.match((await run(line)).out, /stays disabled until .* --enabled/);
+  assert.equal((await run("auth user set cert:app --enabled")).out, "user cert:app is set\n");
+  await run("auth user set user:ann");
+  const passwords = join(scratchFolder(t), "passwords");
+  writeFileSync(passwords, "ann:secret \n");
+  const blank = await run(`auth user passwords ${passwords}`);
+  assert.match(`${blank.code} ${blank.err}`, /^2 .*nothing was changed.* line 1 has a blank/);
 
   const password = join(scratchFolder(t), "password");
   writeFileSync(password, "secret \n");

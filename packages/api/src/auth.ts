@@ -1,5 +1,5 @@
 /** Schemas of the routes for tokens, roles, users and quotas. */
-import { answerOf, bodyOf, optionalInteger, optionalString } from "./body.ts";
+import { answerOf, bodyOf, optionalInteger, optionalString, withOptional } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { limitSchema, timeoutMsSchema } from "./kv.ts";
 import { answerOrProblem, problemResponses } from "./problem.ts";
@@ -206,7 +206,7 @@ export const listRolesSchema = {
 
 export const deleteRoleSchema = {
   tags,
-  summary: "Delete a role. Tokens and users still list the role, but it grants nothing.",
+  summary: "Delete a role, and take it from all tokens and users.",
   params: named("Name of the role."),
   querystring: timeout,
   response: changed,
@@ -218,14 +218,20 @@ const user = {
   is_disabled: { type: "boolean", description: "Whether all its credentials are refused." },
 } as const;
 
+const userChanged = answerOrProblem(
+  changed[200].description,
+  withOptional({ is_disabled: user.is_disabled }, changed[200].properties),
+);
+
 export const putUserSchema = {
   tags,
   summary: "Assign additional roles to a user, or disable the user.",
-  description: "A password stays as it is.",
+  description:
+    "Replaces the roles. A password stays as it is, and so does is_disabled if it is left out.",
   params: userName,
   querystring: timeout,
   body: bodyOf([], user),
-  response: changed,
+  response: userChanged,
 } as const;
 
 export const listUsersSchema = {
@@ -251,10 +257,10 @@ export const listUsersSchema = {
 export const deleteUserSchema = {
   tags,
   summary:
-    "Delete a user's settings and password. The user's tokens and JWTs keep their own roles.",
+    "Delete a user's roles and password. Its tokens and JWTs keep their own roles, and a disabled user stays disabled.",
   params: userName,
   querystring: timeout,
-  response: changed,
+  response: userChanged,
 } as const;
 
 export const putPasswordSchema = {

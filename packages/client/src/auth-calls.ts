@@ -17,9 +17,11 @@ import {
   readSignIn,
   readStoredAuditHead,
   readTokenView,
+  readUserReceipt,
   readUserView,
   type StoredAuditHead,
   type TokenView,
+  type UserReceipt,
   type UserView,
 } from "./answers/auth-answers.ts";
 import { boolean, fieldOf, listOf, objectOf, type Read } from "./answers/json.ts";
@@ -61,12 +63,12 @@ export interface AuthCalls {
   setRole(name: string, role: RoleContent, options?: CallOptions): Promise<AuthReceipt>;
   listRoles(options?: CallOptions): Promise<readonly RoleView[]>;
   deleteRole(name: string, options?: CallOptions): Promise<AuthReceipt>;
-  /** Gives `user:NAME`, `token:NAME`, `jwt:SUBJECT` or `cert:NAME` further roles, or locks it out. */
+  /** Gives `user:NAME`, `token:NAME`, `jwt:SUBJECT` or `cert:NAME` further roles, or locks it out until `isDisabled: false`. */
   setUser(
     name: string,
     user: Partially<Omit<UserView, "name">>,
     options?: CallOptions,
-  ): Promise<AuthReceipt>;
+  ): Promise<UserReceipt>;
   /** For a `user:NAME` that exists. Null removes its password. Needs TLS, and a member. */
   setPassword(name: string, password: string | null, options?: CallOptions): Promise<AuthReceipt>;
   /** Resolves with a token for `createClient`, by default for 5 minutes. `name` is without `user:`. */
@@ -75,7 +77,7 @@ export interface AuthCalls {
     options?: CallOptions,
   ): Promise<{ readonly token: string; readonly expiresAtMs: number }>;
   listUsers(options?: CallOptions): Promise<readonly UserView[]>;
-  deleteUser(name: string, options?: CallOptions): Promise<AuthReceipt>;
+  deleteUser(name: string, options?: CallOptions): Promise<UserReceipt>;
   /** Without limits, removes the quota. Resolves with all quotas. */
   setQuota(
     prefix: string,
@@ -96,20 +98,18 @@ const readHeads: Read<readonly StoredAuditHead[]> = (json) =>
 
 export function authOf(loop: RequestLoop): AuthCalls {
   /** Without content, deletes. */
-  async function change(
+  async function change<Receipt>(
+    read: Read<Receipt>,
     what: Collection,
     name: string,
     call?: CallOptions,
     content?: object,
-  ): Promise<AuthReceipt> {
+  ): Promise<Receipt> {
     const route =
       `${content ? "PUT" : "DELETE"} /api/auth/${what}/${pathSegment("name", name)}` as const;
     // Renaming the fields would turn a Set or a Map into an empty object.
     requireLossless(content);
-    return await loop.run(
-      stateRequest("write", route, readAuthReceipt, { body: apiJson(content) }),
-      call,
-    );
+    return await loop.run(stateRequest("write", route, read, { body: apiJson(content) }), call);
   }
   return {
     whoami: (call) =>
@@ -134,11 +134,13 @@ export function authOf(loop: RequestLoop): AuthCalls {
     },
     listTokens: (call) => listAll(loop, "tokens", readTokenView, call),
     // If this is given a whole token, only its id goes into the URL.
-    revokeToken: (id, call) => change("tokens", /^caucus_([^_]+)_/.exec(id)?.[1] ?? id, call),
-    setRole: (name, role, call) => change("roles", name, call, { ...role }),
+    revokeToken: (id, call) =>
+      change(readAuthReceipt, "tokens", /^caucus_([^_]+)_/.exec(id)?.[1] ?? id, call),
+    setRole: (name, role, call) => change(readAuthReceipt, "roles", name, call, { ...role }),
     listRoles: (call) => listAll(loop, "roles", readRoleView, call),
-    deleteRole: (name, call) => change("roles", name, call),
-    setUser: (name, user, call) => change("users", name, call, { ...user, hasPassword: undefined }),
+    deleteRole: (name, call) => change(readAuthReceipt, "roles", name, call),
+    setUser: (name, user, call) =>
+      change(readUserReceipt, "users", name, call, { ...user, hasPassword: undefined }),
     setPassword(name, password, call) {
       const route = `PUT /api/auth/users/${pathSegment("name", name)}/password` as const;
       return loop.run(stateRequest("write", route, readAuthReceipt, { body: { password } }), call);
@@ -155,7 +157,7 @@ export function authOf(loop: RequestLoop): AuthCalls {
         call,
       ),
     listUsers: (call) => listAll(loop, "users", readUserView, call),
-    deleteUser: (name, call) => change("users", name, call),
+    deleteUser: (name, call) => change(readUserReceipt, "users", name, call),
     setQuota(prefix, { bytesMax, keysMax }, call) {
       const body = apiJson({ prefix, bytesMax, keysMax });
       return loop.run(stateRequest("repeatable", "PUT /api/quotas", readQuotas, { body }), call);

@@ -14,6 +14,7 @@ export type {
   RoleView,
   StoredAuditHead,
   TokenView,
+  UserReceipt,
   UserView,
 } from "./answers/auth-answers.ts";
 export type {

@@ -56,6 +56,12 @@ test("E12: both sides show what the other has made, and etcd's calls keep what t
   await says("UserList", /users\[token:ci\]/);
   await says("UserGet name=token:ci", /roles\[caucus.reader mixed\]/);
   await says("UserDelete name=token:ci", /^\(9\) .*disabled/);
+  await access.writeAsMember({
+    kind: "put-auth-record",
+    record: { ...user, name: "user:ann" },
+  } as never);
+  await says("UserDelete name=ann", /^\(9\) .*disabled/);
+  await says("UserAdd name=ann", /already exists/);
   await says("RoleGet role=mixed", /perm\[key=a range_end=z key=d permType=WRITE range_end=z\]/);
   await says("RoleRevokePermission role=mixed key=b range_end=z", /not granted/);
   for (const key of "abc")

@@ -147,3 +147,25 @@ test("K141: roles of any name and of etcd's sizes need level 11, in every comman
     /control character/,
   );
 });
+
+test("K145: the rise to level 15 ends what a deleted role and a disabled certificate had kept", () => {
+  const secured = new SecuredState(14);
+  secured.store(SETTING);
+  secured.store({ kind: "user", name: "cert:app", roles: [], isDisabled: true });
+  const tokens = Array.from({ length: 600 }, () => secured.user("team", grant("a", "write")));
+  const deleteRole = () =>
+    secured.apply(ROOT, { kind: "delete-auth-record", table: "role", name: "team" });
+  const outcomes = () => {
+    secured.role("team", [grant("a", "write")]);
+    const writes = [...tokens, byCertificate("app", "writer")].map((who) =>
+      secured.outcome(who, put("a")),
+    );
+    return [...new Set(writes.map((outcome) => outcome.split(":")[0]))];
+  };
+  deleteRole();
+  assert.deepEqual(outcomes(), ["ok"]);
+  deleteRole();
+  for (const kind of ["report-state-level", "raise-state-level"] as const)
+    secured.apply(ROOT, { kind, level: 15, members: ["a"] });
+  assert.deepEqual(outcomes(), ["permission-denied", "invalid-credential"]);
+});

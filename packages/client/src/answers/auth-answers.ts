@@ -63,6 +63,18 @@ export const readAuthReceipt: Read<AuthReceipt> = objectOf({
   revision: ["revision", number],
 });
 
+/** The change is in force. */
+export interface UserReceipt {
+  /** All later revisions were judged by the new rights. */
+  readonly revision: number;
+  /** Whether all its credentials are refused. */
+  readonly isDisabled: boolean | undefined;
+}
+export const readUserReceipt: Read<UserReceipt> = objectOf({
+  revision: ["revision", number],
+  isDisabled: ["is_disabled", optional(boolean)],
+});
+
 /** The token. Only its hash is stored, so it can't be shown again. */
 export interface CreatedToken {
   /** Send it as `Authorization: Bearer TOKEN`. */

@@ -1,5 +1,6 @@
 /** How the state level rises: members report what they know, then a command raises it. */
 
+import type { Steps } from "@caucus/base";
 import {
   MEMBER_KEY_BYTES_MAX,
   OPERATIONS_MAX,
@@ -13,6 +14,7 @@ import type { LevelReports, StateCounters } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
 import { listOf, textField, VARINT } from "../wire/field-codec.ts";
 import { LEVELS_RECORD } from "../wire/state-codec.ts";
+import { dropMissingRoles } from "./auth/missing-roles.ts";
 import { TO_BE_MEMBER } from "./auth/required-permission.ts";
 import { type CommandFamily, done, type Executed, refused } from "./command-type.ts";
 import { newHistory } from "./history/compaction.ts";
@@ -100,20 +102,25 @@ export function whatHoldsLevel(
 }
 
 /** Raises the level and drops the reports of non-members. */
-function raiseStateLevel(
+function* raiseStateLevel(
   state: PendingState,
   counters: StateCounters,
   command: RaiseStateLevel,
-): Executed {
+): Steps<Executed> {
   const obstacle = whatHoldsLevel(state, counters, command);
   if (obstacle !== undefined) return refused(counters, "state-level", obstacle);
   if (command.level <= counters.level) return done(counters, 0);
   const reports = [...readLevelReports(state)];
   const kept = new Map(reports.filter(([member]) => command.members.includes(member)));
   state.put(LEVELS_KEY, LEVELS_RECORD.encode(kept));
-  const raised = { ...counters, level: command.level };
-  const beginsHistory = counters.level < STATE_LEVEL.history && raised.level >= STATE_LEVEL.history;
-  return done(beginsHistory ? beginHistory(raised) : raised, raised.level - counters.level);
+  const reaches = (level: number): boolean => counters.level < level && command.level >= level;
+  let raised: StateCounters = { ...counters, level: command.level };
+  if (reaches(STATE_LEVEL.history)) raised = beginHistory(raised);
+  if (reaches(STATE_LEVEL.lastingDenials) && raised.auth.records > 0) {
+    yield* dropMissingRoles(state);
+    raised = { ...raised, auth: { ...raised.auth, version: raised.auth.version + 1 } };
+  }
+  return done(raised, raised.level - counters.level);
 }
 
 /**

@@ -5,7 +5,7 @@
 import { assertNever } from "@caucus/base";
 import type { Command } from "../model/command.ts";
 import { leaseOfSession, NODE_ALIVE_CHECK } from "../model/consul-command.ts";
-import { authKey } from "../model/key-layout.ts";
+import { authKey, COUNTERS_KEY } from "../model/key-layout.ts";
 import type { RegistryCommand } from "../model/registry-command.ts";
 import { foldCase } from "../model/registry-record.ts";
 import type { Principal } from "../model/rights.ts";
@@ -81,7 +81,6 @@ type KindWithoutSubjects =
   | "set-node"
   | "set-membership-policy"
   | "report-state-level"
-  | "raise-state-level"
   | "set-backup-status"
   | "set-client-address"
   | "set-placement"
@@ -113,6 +112,8 @@ export function subjectsOfCommand(state: PointReader, command: Command): readonl
       const own = ofRecord(authKey(record.kind, record.name));
       return record.kind === "acl" ? [own, ofRecord(authKey("acl-alias", record.alias))] : [own];
     }
+    case "raise-state-level":
+      return [ofRecord(COUNTERS_KEY)];
     case "delete-auth-record":
       return [ofRecord(authKey(command.table, command.name))];
     case "change-auth-records":

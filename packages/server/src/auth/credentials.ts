@@ -1,6 +1,6 @@
 /** Reads the credential of a request: from a header if it has one, otherwise from its connection. */
 import type { Socket } from "node:net";
-import { STATE_LEVEL } from "@caucus/kv";
+import { permissionsOf, STATE_LEVEL } from "@caucus/kv";
 import {
   type AccessControl,
   type Credential,
@@ -49,7 +49,7 @@ const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 /** It spares most JWTs the look-up. */
 const SECRET_LENGTH_MAX = 256;
 
-type StateView = Pick<AccessControl, "hasEtcdUsers" | "level" | "read">;
+type StateView = Pick<AccessControl, "hasEtcdUsers" | "level" | "read" | "view">;
 type Signers = Partial<Pick<NodeSecurity, "ring">>;
 
 /** The last token of each connection, to save hashing it. Its validity is judged for every request. */
@@ -155,12 +155,15 @@ function ofConnection(
   if (identity.kind !== "client") return NO_CLIENT;
   const { commonName, expiresAtMs, issuer } = identity;
   const role = issuer === "clientCa" && hasPortRoles ? certificateRole : undefined;
-  const name = (state?.hasEtcdUsers === true ? commonName : identity.name) ?? "";
-  if (role !== undefined)
-    return {
-      principal: { kind: "certificate", name: isName(name) ? name : UNNAMED, expiresAtMs, role },
-    };
-  return isName(name) ? { principal: { kind: "certificate", name, expiresAtMs } } : NO_CLIENT;
+  const names = [identity.name ?? "", commonName ?? ""];
+  const [name = "", other = ""] = state?.hasEtcdUsers === true ? names.reverse() : names;
+  if (role === undefined && !isName(name)) return NO_CLIENT;
+  const user = { kind: "certificate", name: isName(name) ? name : UNNAMED, expiresAtMs } as const;
+  const principal = role === undefined ? user : { ...user, role };
+  if (state === undefined || other === name || !isName(other)) return { principal };
+  // Which name counts depends on a setting, and changing that must not let a disabled user in.
+  const namesake = { kind: "certificate", name: other, expiresAtMs } as const;
+  return { principal, isWithdrawn: () => permissionsOf(state.view(), namesake) === undefined };
 }
 
 function isName(text: string): boolean {

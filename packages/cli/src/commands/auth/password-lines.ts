@@ -24,6 +24,10 @@ export function passwordsIn(text: string, known: ReadonlySet<string>): readonly 
       throw refuse("names no user; make one with caucus auth user set user:NAME");
     if (other !== undefined)
       throw refuse('could mean two users, since a name has a colon; write it as "NAME":PASSWORD');
+    if (meant.password !== meant.password.trim())
+      throw refuse(
+        "has a blank before or after its password; if that is meant, set the password with etcdctl or the API",
+      );
     const before = found.get(meant.user);
     if (before !== undefined) throw refuse(`names ${meant.user}, like line ${before.line}`);
     found.set(meant.user, { user: meant.user, password: meant.password, line });

@@ -94,7 +94,7 @@ const LIST = defineCommand({
 const DELETE = defineChange({
   name: "auth role delete",
   summary: "deletes a role",
-  about: ["Tokens and users still list the role, but it grants nothing until you create it again."],
+  about: ["Its tokens and users lose it for good: they don't get a new role of the same name."],
   positionals: [NAME],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [name = ""]) {

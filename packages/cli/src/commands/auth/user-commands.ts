@@ -11,22 +11,22 @@ import {
   readFailureText,
   readTextFile,
   tableText,
-  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import { givenValue } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";
-import { etcdUsersSetting } from "./auth-settings.ts";
 import { namesIn, namesText } from "./auth-text.ts";
 import { passwordsIn } from "./password-lines.ts";
 
 const USER = { name: "USER", doc: "user:NAME, token:NAME, jwt:SUBJECT or cert:NAME." } as const;
 
+const STAYS_DISABLED = ", and stays disabled until caucus auth user set USER --enabled";
+
 const SET = defineChange({
   name: "auth user set",
-  summary: "grants a user more roles, or disables the user",
+  summary: "grants a user more roles, or disables or enables the user",
   about: [
-    "Replaces the user's earlier settings, except its password. This is the only way to give roles to a client certificate.",
+    "Replaces the roles that were set earlier. A password stays, and a disabled user stays disabled until --enabled. This is the only way to give roles to a client certificate.",
   ],
   positionals: [USER],
   schema: {
@@ -37,18 +37,22 @@ const SET = defineChange({
       doc: "Roles besides those of its credential, separated by commas.",
     },
     disabled: { type: "flag", settableBy: "flag", doc: "Refuses all credentials of this user." },
+    enabled: {
+      type: "flag",
+      settableBy: "flag",
+      excludes: ["disabled"],
+      doc: "Lets a disabled user in again.",
+    },
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [name = ""]) {
-    const user = { roles: namesIn(flags.roles), isDisabled: flags.disabled };
-    print(context, flags, await clientOf(flags).auth.setUser(name, user), `user ${name} is set`);
-    const [, commonName] = /^cert:(.*)/.exec(name) ?? [];
-    // The change is made, so a failure to ask must not fail the command.
-    if (commonName !== undefined && (await etcdUsersSetting(flags).catch(() => false)))
-      warn(
-        context,
-        `this has no effect: the cluster follows etcd's rules, as after an import, so a certificate is the user of its common name. Set user:${commonName} instead`,
-      );
+    const isDisabled = flags.disabled || flags.enabled ? flags.disabled : undefined;
+    const receipt = await clientOf(flags).auth.setUser(name, {
+      roles: namesIn(flags.roles),
+      isDisabled,
+    });
+    const stays = isDisabled === undefined && receipt.isDisabled;
+    print(context, flags, receipt, `user ${name} is set${stays ? STAYS_DISABLED : ""}`);
     return "ok";
   },
 });
@@ -81,13 +85,16 @@ const DELETE = defineChange({
   name: "auth user delete",
   summary: "deletes the settings of a user",
   about: [
-    "Deletes the user's password too. Its other credentials stay valid; to block them, use caucus auth user set USER --disabled.",
+    "Deletes the user's password too. Its other credentials stay valid, unless the user is disabled: then it stays disabled, and listed.",
   ],
   positionals: [USER],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [name = ""]) {
     const receipt = await clientOf(flags).auth.deleteUser(name);
-    print(context, flags, receipt, `user ${name} has only the roles of its credentials now`);
+    const text = receipt.isDisabled
+      ? `user ${name} has lost its roles and password${STAYS_DISABLED}`
+      : `user ${name} has only the roles of its credentials now`;
+    print(context, flags, receipt, text);
     return "ok";
   },
 });
@@ -98,7 +105,7 @@ const PASSWORDS_COMMAND: CliCommand = defineChange({
   name: "auth user passwords",
   summary: "sets or removes the passwords of users, from a file",
   about: [
-    "Each line is NAME:PASSWORD, for a user:NAME created by caucus auth user set, etcdctl or an import. Everything after the name and its colon is the password; leave that empty to remove it. A new password invalidates the tokens that the user got for the old one.",
+    "Each line is NAME:PASSWORD, for a user:NAME created by caucus auth user set, etcdctl or an import. Everything after the name and its colon is the password; leave that empty to remove it. A password that begins or ends with a blank is refused as a likely slip. A new password invalidates the tokens that the user got for the old one.",
     "Names can contain colons, so a line could mean two users, such as system and system:master. In that case nothing is changed, and you must write the name as JSON, in double quotes. Lines that begin with # and name no user are comments.",
   ],
   positionals: [{ name: "FILE", doc: "The file with the lines, or - for standard input." }],
@@ -108,8 +115,6 @@ const PASSWORDS_COMMAND: CliCommand = defineChange({
     const text = await textOf(file, context.stdin);
     const changes = passwordsIn(text, new Set((await auth.listUsers()).map(({ name }) => name)));
     for (const { line, password, user } of changes) {
-      if (password !== password.trim())
-        warn(context, `the blanks around the password in line ${line} are part of it`);
       await auth.setPassword(user, password === "" ? null : password).catch((thrown: unknown) => {
         const { code, message, outcome, reason } = CaucusError.from(thrown);
         const text = `the lines before line ${line} are in force, but for ${user}: ${message}`;

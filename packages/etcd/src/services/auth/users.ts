@@ -65,10 +65,10 @@ function accountMethods(tables: AuthTables, { server }: ServiceParts): Method[] 
         if (name === ROOT) throw etcdError("invalid auth management");
         const user = tables.user(name);
         // The record is all that keeps the tokens and certificates of this user out.
-        if (user.isDisabled && !user.name.startsWith(USER_PREFIXES.password))
+        if (user.isDisabled)
           throw new Status(
             "failedPrecondition",
-            "caucus: this would let a disabled user in again; `caucus auth user delete` does that",
+            "caucus: this would let a disabled user in again; run `caucus auth user set USER --enabled` first, or `caucus auth user delete USER` to remove only its roles and password",
           );
         return { deletions: [{ table: "user", name: user.name }] };
       }),

@@ -28,6 +28,7 @@ import {
   type RequiredPermission,
   type TokenRecord,
   toHave,
+  USER_PREFIXES,
 } from "@caucus/node";
 import { ETCD_USERS, rightsOf } from "@caucus/node/internal";
 import { createToken } from "@caucus/security";
@@ -40,6 +41,8 @@ import { namedRange, rangeBody, roleBody, roleRecord, tokenBody } from "./auth-b
 import { canHavePassword } from "./passwords.ts";
 
 const TOKEN_TTL_MS: number = 90 * 86_400_000;
+const ROLES_WITHOUT_EFFECT =
+  "roles of a cert: user would have no effect: the cluster follows etcd's rules, as after an import, so a certificate is the user of its common name. Give the roles to user:COMMON-NAME";
 
 type AuthRequest = Pick<FastifyRequest, "caller" | "context"> & {
   readonly query: FromSchema<typeof listTokensSchema.querystring>;
@@ -135,14 +138,14 @@ function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
     tables.delete(request, "role", request.params.name),
   );
   app.put("/api/auth/users/:name", plain(access, putUserSchema), async (request) => {
-    const { is_disabled: isDisabled = false, roles = [] } = request.body;
-    const user = { kind: "user", name: request.params.name, roles, isDisabled } as const;
-    if (!canHavePassword(user.name)) return tables.put(request, user);
-    const [control, options] = [tables.control(), request.context.options];
-    const revision = await changeAuth(control, request.caller, options, () => ({
-      puts: [{ ...user, password: control.read("user", user.name)?.password }],
-    }));
-    return { revision };
+    const { is_disabled: wanted, roles = [] } = request.body;
+    const { name } = request.params;
+    return tables.changeUser(request, name, (before, { hasEtcdUsers }) => {
+      if (hasEtcdUsers && roles.length > 0 && name.startsWith(USER_PREFIXES.certificate))
+        throw new CaucusError("conflict", ROLES_WITHOUT_EFFECT, { outcome: "not_applied" });
+      const isDisabled = wanted ?? before?.isDisabled ?? false;
+      return { kind: "user", name, roles, isDisabled, password: before?.password };
+    });
   });
   app.get("/api/auth/users", plain(access, listUsersSchema), async (request) => {
     const { more, records } = await tables.page(request, "user");
@@ -154,9 +157,14 @@ function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
     }));
     return { users, more };
   });
-  app.delete("/api/auth/users/:name", plain(access, deleteUserSchema), (request) =>
-    tables.delete(request, "user", request.params.name),
-  );
+  app.delete("/api/auth/users/:name", plain(access, deleteUserSchema), (request) => {
+    const { name } = request.params;
+    return tables.changeUser(request, name, (before) => {
+      if (before === undefined) throw notFound("user", name);
+      // The record is all that keeps the tokens, JWTs and certificates of this user out.
+      return before.isDisabled ? { kind: "user", name, roles: [], isDisabled: true } : undefined;
+    });
+  });
 }
 
 function registerSettings(app: TypedApp, tables: AuthTables): void {
@@ -172,6 +180,11 @@ function registerSettings(app: TypedApp, tables: AuthTables): void {
     const { result } = await caller.keyValues.write(command, context.options);
     return { revision: result.revision };
   });
+}
+
+function notFound(table: AuthTable, name: string): CaucusError {
+  const message = `there is no ${table} ${quote(name)}`;
+  return new CaucusError("not_found", message, { outcome: "not_applied" });
 }
 
 /** What tokens, roles and users have in common. */
@@ -207,9 +220,25 @@ class AuthTables {
     const command = { kind: "delete-auth-record", table, name } as const;
     const { result } = await caller.keyValues.write(command, context.options);
     if (result.kind === "done" && result.count === 1) return { revision: result.revision };
-    throw new CaucusError("not_found", `there is no ${table} ${quote(name)}`, {
-      outcome: "not_applied",
+    throw notFound(table, name);
+  }
+
+  /** `plan` returns the new record, or undefined for none. It is called again if users or roles change meanwhile. */
+  async changeUser(
+    { caller, context }: AuthRequest,
+    name: string,
+    plan: (
+      before: RecordIn<"user"> | undefined,
+      control: AccessControl,
+    ) => RecordIn<"user"> | undefined,
+  ): Promise<{ revision: number; is_disabled: boolean }> {
+    const control = this.control();
+    let after: RecordIn<"user"> | undefined;
+    const revision = await changeAuth(control, caller, context.options, () => {
+      after = plan(control.read("user", name), control);
+      return after ? { puts: [after] } : { deletions: [{ table: "user", name }] };
     });
+    return { revision, is_disabled: after?.isDisabled === true };
   }
 
   /** `builtIn` are listed among the stored records. */

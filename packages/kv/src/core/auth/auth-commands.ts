@@ -32,6 +32,7 @@ import { type CommandFamily, done, type Executed, refused } from "../command-typ
 import { PendingState } from "../pending-state.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
 import { readAuthRecord, readRole } from "./auth-records.ts";
+import { dropMissingRoles } from "./missing-roles.ts";
 import { setQuota } from "./quota-records.ts";
 import { type RequiredPermission, TO_HAVE_SECRET, toHave } from "./required-permission.ts";
 import { lengthProblem, nameProblem, recordProblem } from "./validate-auth.ts";
@@ -55,7 +56,11 @@ export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
     problem: ({ name, table }) => nameProblem(table, name),
     permissions: ({ table }) => [toChange(table)],
     needsDiskSpace: false,
-    execute: deleteRecord,
+    *execute(state, counters, deletion) {
+      const executed = deleteRecord(state, counters, deletion);
+      yield* afterDeletions(state, counters, [deletion]);
+      return executed;
+    },
   },
   "change-auth-records": {
     number: 55,
@@ -151,8 +156,18 @@ function* changeRecords(
     counters = executed.counters;
   }
   for (const deletion of deletions) counters = deleteRecord(copy, counters, deletion).counters;
+  yield* afterDeletions(copy, counters, deletions);
   yield* state.takeOver(copy);
   return done(counters, 1);
+}
+
+function* afterDeletions(
+  state: PendingState,
+  { level }: StateCounters,
+  deletions: readonly { readonly table: AuthTable }[],
+): Steps<void> {
+  if (level >= STATE_LEVEL.lastingDenials && deletions.some(({ table }) => table === "role"))
+    yield* dropMissingRoles(state);
 }
 
 function deleteRecord(
@@ -167,7 +182,7 @@ function deleteRecord(
   return done(afterChange(counters, table, -1), 1);
 }
 
-/** The roles in `kept` need not exist: a user goes on naming a role that was deleted. */
+/** The roles in `kept` need not exist: below level 15, a user goes on naming a role that was deleted. */
 function putRecord(
   state: PendingState,
   counters: StateCounters,

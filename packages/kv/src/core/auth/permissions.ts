@@ -13,11 +13,13 @@ import {
   type UserLimits,
   type Verb,
 } from "../../model/rights.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { AuthCounters } from "../../model/state-records.ts";
 import type { PointReader } from "../../model/state-store.ts";
 import { aclGrants } from "../acl/acl-grants.ts";
 import { isOrphan, readAcl, readAclByAlias, rightsOfToken } from "../acl/acl-records.ts";
 import type { AclRights } from "../acl/acl-rights.ts";
+import { readCounters } from "../state-meta.ts";
 import { readAuthRecord, readRole } from "./auth-records.ts";
 
 export interface Permissions {
@@ -124,7 +126,12 @@ function lookUp(view: AuthView, principal: Principal): Permissions | undefined {
     }
     case "certificate": {
       const ofPort = principal.role === undefined ? [] : [principal.role];
-      if (hasEtcdUsers(view)) return addUp(view, USER_PREFIXES.password + principal.name, ofPort);
+      if (hasEtcdUsers(view)) {
+        const own = readAuthRecord(state, "user", USER_PREFIXES.certificate + principal.name);
+        if (own?.isDisabled === true && readCounters(state).level >= STATE_LEVEL.lastingDenials)
+          return undefined;
+        return addUp(view, USER_PREFIXES.password + principal.name, ofPort);
+      }
       const namesake = readAuthRecord(state, "user", USER_PREFIXES.password + principal.name);
       if (namesake?.isDisabled === true) return undefined;
       const roles = [...(namesake?.roles ?? []), ...ofPort];
