@@ -262,9 +262,9 @@ test("a client's certificate has 13 days left, and is renewed", PROMTOOL, () => 
   });
 });
 
-test("a value is changed on the disk of one node", PROMTOOL, () =>
-  withRecording({}, async (recording, cluster) => {
-    const node = cluster.node(3);
+test("a value is changed on the disk of one of two nodes", PROMTOOL, () =>
+  withRecording({ size: 2 }, async (recording, cluster) => {
+    const node = cluster.node(2);
     await write(node, "key", "original");
     await Promise.all(cluster.nodes.map((one) => one.kill("SIGTERM")));
     const storage = await openStorage({ directory: node.dataDirectory, label: node.label });

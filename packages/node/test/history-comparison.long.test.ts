@@ -31,7 +31,7 @@ function alterDisk(node: TestNode, old: string, altered: string): void {
 }
 
 describe("the comparison of the members", CONCURRENTLY, () => {
-  it("N91: all nodes name the one whose data was altered, until it is replaced", async () => {
+  it("N91: a node whose data was altered ends, and the others name it until it is replaced", async () => {
     await withNodes(3, async (nodes) => {
       const [first, second, third] = nodes;
       await formCluster(nodes);
@@ -49,9 +49,9 @@ describe("the comparison of the members", CONCURRENTLY, () => {
       alterDisk(third, "original", "0riginal");
       // The first comparison follows soon after the start.
       await Promise.all(nodes.map((node) => node.start()));
-      await Promise.all(nodes.map(async (node) => saysWhy(node, DIFFERS)));
-      const suspects = nodes.map(({ node }) => node.metrics.counts().isDataSuspect);
-      assert.deepEqual(suspects, [false, false, true]);
+      const end = await third.node.ended;
+      assert.match(end.kind === "poisoned" ? end.error.message : end.kind, DIFFERS);
+      await Promise.all([first, second].map(async (node) => saysWhy(node, DIFFERS)));
       const { leader } = await second.service.explain();
       assert.equal(leader.filter((line) => DIFFERS.test(line)).length, 1);
 

@@ -109,7 +109,7 @@ class CountingStateMachine implements StateMachine {
   }
 
   openSnapshot(): SnapshotSource {
-    return { meta: this.meta, next: () => undefined, close: () => undefined };
+    return { meta: this.meta, next: () => Uint8Array.of(1), close: () => undefined };
   }
 
   receiveSnapshot(meta: SnapshotMeta): SnapshotReceiver {
@@ -132,6 +132,7 @@ export interface DriverFixture {
   readonly sent: Message[];
   readonly snapshots: {
     readonly header: SnapshotHeader;
+    readonly source: SnapshotSource;
     readonly done: (outcome: SnapshotOutcome) => void;
   }[];
   readonly poisoned: Error[];
@@ -217,7 +218,7 @@ export function createDriver(options: DriverFixtureOptions): DriverFixture {
     stateMachine: state,
     transport: {
       send: (message) => fixture.sent.push(message),
-      sendSnapshot: (header, _source, done) => fixture.snapshots.push({ header, done }),
+      sendSnapshot: (header, source, done) => fixture.snapshots.push({ header, source, done }),
     },
     rng: createSeededRng(1),
     schedule: (turn) => turns.push(turn),

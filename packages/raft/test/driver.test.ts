@@ -287,6 +287,31 @@ test("a log that would take long to replay loses its first entry, so new members
   assert.deepEqual(compacted, [0, 0, 1, 1, 1, 1]);
 });
 
+test("a snapshot that is under way ends when the storage of its sender fails", () => {
+  const fixture = startLeader();
+  for (let count = 0; count < 3; count++) {
+    propose(fixture, "x".repeat(3_000_000));
+    fixture.settle();
+  }
+  const members = [memberWith(1), memberWith(2)];
+  fixture.driver.changeMembership(
+    { voters: [keyOf(1)], learners: [keyOf(2)], members },
+    NEVER_MS,
+    () => {},
+  );
+  fixture.settle();
+  const append =
+    fixture.sent.findLast((message) => message.kind === "append") ?? assert.fail("none");
+  const hints = { rejectedIndex: append.previousIndex, hintIndex: 0, hintTerm: 0, readRound: 0 };
+  const heads = { from: keyOf(2), to: keyOf(1), term: append.term };
+  fixture.driver.receive([{ kind: "append-reply", rejected: true, ...heads, ...hints }]);
+  fixture.settle();
+  const [{ source } = assert.fail("no snapshot is sent")] = fixture.snapshots;
+  assert.ok(source.next());
+  fixture.driver.storageFailed(new Error("wrong data"));
+  assert.equal(source.next(), undefined);
+});
+
 test("a membership change is answered when the final configuration is committed", () => {
   const fixture = startLeader();
   const kinds: string[] = [];

@@ -79,6 +79,8 @@ export interface OpenedStorage {
    * overwrites an existing file. Returns the path. Undefined if the storage has no disk.
    */
   readonly keepFile?: ((name: string, chunks: Iterable<string>) => Promise<string>) | undefined;
+  /** Records why the data is wrong, so that it is never opened again. Undefined if the storage has no disk. */
+  readonly condemn?: ((verdict: string) => Promise<void>) | undefined;
   /** Makes everything written durable, then releases threads and files. Idempotent. */
   close(): Promise<void>;
 }

@@ -162,6 +162,7 @@ export class RaftRunner {
       }),
       measuredRoundTrip: (label, tookMs) => metrics.measuredRoundTrip(label, tookMs),
       presencesRenewed: (nodes) => registry.renewed(nodes),
+      outvoted: (verdict) => this.#outvoted(raft, verdict),
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),
     });
@@ -190,6 +191,15 @@ export class RaftRunner {
     rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, clock) : driver, driver);
     if (shutdown.yielding !== undefined) this.#yield(active);
     for (const job of active.jobs) lifecycle.background(job.run());
+  }
+
+  /** N94: wrong data is a failure of storage, so the node resigns and stops in this very turn. */
+  #outvoted(raft: RaftMember, verdict: string): void {
+    const { logger, storage } = this.#node;
+    storage.condemn?.(verdict).catch((thrown: unknown) => {
+      logger.error("the verdict on the data was not stored", { error: String(thrown) });
+    });
+    raft.driver.storageFailed(new CaucusError("poisoned", verdict));
   }
 
   /** N44: makes this node yield to the cluster `to`. From now on, it serves nothing. */

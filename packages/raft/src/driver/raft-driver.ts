@@ -119,6 +119,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       counts: this.#counts,
       logger: this.#logger,
       isStopped: () => this.#isStopped,
+      isPoisoned: () => this.#poisoned !== undefined,
       refused: (from, why) => this.refused(from, why),
       schedule: () => this.#turns.soon(),
       step: (work) =>

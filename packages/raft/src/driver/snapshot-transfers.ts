@@ -14,6 +14,7 @@ interface Driver {
   readonly counts: MutableCounts;
   readonly logger: Logger;
   isStopped(): boolean;
+  isPoisoned(): boolean;
   refused(from: MemberKey, why: string): void;
   schedule(): void;
   /** Runs `work` at the present time. If it throws, the driver is poisoned. */
@@ -49,7 +50,7 @@ export class SnapshotTransfers {
 
   send(to: MemberKey): void {
     const { self, cluster, stateMachine, transport } = this.#parts;
-    const { counts, isStopped, logger, schedule } = this.#driver;
+    const { counts, isPoisoned, isStopped, logger, schedule } = this.#driver;
     const source = stateMachine.openSnapshot();
     const { index } = source.meta;
     const { term, compactedIndex } = this.#raft.view();
@@ -58,7 +59,12 @@ export class SnapshotTransfers {
     this.#outgoing.set(to, index);
     transport.sendSnapshot(
       { cluster, from: self, to, term, meta: source.meta },
-      source,
+      {
+        meta: source.meta,
+        // The data of a poisoned node may be wrong, and its receiver refuses a snapshot that ends early.
+        next: () => (isPoisoned() ? undefined : source.next()),
+        close: () => source.close(),
+      },
       (outcome) => {
         this.#outgoing.delete(to);
         if (isStopped()) return;

@@ -6,6 +6,7 @@ import type { StoredIdentity } from "../identity.ts";
 import { readIdentityFile } from "../identity-file.ts";
 import { refuseInterrupted } from "../interrupted-staging.ts";
 import type { EngineName } from "../ports.ts";
+import { refuseCondemned } from "./condemned-data.ts";
 import type { Database } from "./engine.ts";
 import { chooseEngine, engineOf, openDatabase } from "./engines.ts";
 import { generationKey, stateKey } from "./key-layout.ts";
@@ -36,6 +37,7 @@ export function identityIn(root: string): Promise<StoredIdentity | undefined> {
 export async function examineStorage(root: string): Promise<ExaminedStorage | undefined> {
   const directory = dataDirectory(root);
   refuseInterrupted(directory.root);
+  await refuseCondemned(directory);
   if (engineOf(root) === undefined) {
     if (!existsSync(directory.identity)) return undefined;
     throw unusable(directory, `the database ${directory.database} is missing`);

@@ -28,6 +28,7 @@ import { StateWrites } from "../readers/state-writes.ts";
 import { DirectorySpace } from "../space/directory-space.ts";
 import { planSpace, type SpacePlan } from "../space/file-system.ts";
 import type { FenceStep } from "../storage-write.ts";
+import { condemn, refuseCondemned } from "./condemned-data.ts";
 import { DatabaseLogStore } from "./database-log-store.ts";
 import { DatabaseWriter, startWriterThread } from "./database-writer.ts";
 import type { Database } from "./engine.ts";
@@ -76,6 +77,7 @@ type PlannedOptions = StorageOptions & { readonly plan: SpacePlan };
 export async function openStorage(options: StorageOptions): Promise<OpenedStorage> {
   const directory = dataDirectory(resolve(options.directory));
   refuseInterrupted(directory.root);
+  await refuseCondemned(directory);
   const engine = await chooseEngine(directory.root, options.engine ?? "auto");
   await makeDirectory(directory.root);
   await refuseTooManyFiles(directory, options);
@@ -227,7 +229,9 @@ async function startStores(
   const space = new DirectorySpace({ ...options.plan, database, directory, thread, writer });
   await space.open();
   let closing: Promise<void> | undefined;
+  let condemning: Promise<void> | undefined;
   const close = async (): Promise<void> => {
+    await condemning?.catch(() => undefined);
     await Promise.all([space.close(), identityFile.close(), readers.close()]);
     stateStore.flush?.();
     await new Promise<void>((done) => logStore.close(done));
@@ -250,6 +254,10 @@ async function startStores(
       const path = join(directory.root, name);
       await keepFile(path, chunks);
       return path;
+    },
+    condemn(verdict) {
+      condemning ??= condemn(directory, verdict);
+      return condemning;
     },
     close() {
       closing ??= close();

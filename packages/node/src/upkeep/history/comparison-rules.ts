@@ -48,6 +48,23 @@ export function findDifference(
   return { suspects, hasMajority: true, message };
 }
 
+/** N94: whether a majority of all voters has reported one hash, and this member another. */
+export function isOutvoted(
+  self: MemberKey,
+  hashes: readonly MemberHash[],
+  { outgoing, voters }: Configuration,
+): boolean {
+  const own = hashes.find(({ key }) => key === self)?.hash;
+  const isMajority = (among: readonly MemberKey[], hash: number): boolean =>
+    2 * hashes.filter((each) => each.hash === hash && among.includes(each.key)).length >
+    among.length;
+  const outvotes = ({ hash }: MemberHash): boolean =>
+    hash !== own &&
+    isMajority(voters, hash) &&
+    (outgoing.length === 0 || isMajority(outgoing, hash));
+  return own !== undefined && hashes.some(outvotes);
+}
+
 /** The message of a member that can't compute its hash. */
 export function describeDamage(problem: string): string {
   return `the data of this node is damaged (${problem}): ${ADVICE}`;

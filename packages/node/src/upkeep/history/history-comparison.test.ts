@@ -25,6 +25,7 @@ interface TestMember {
   readonly comparison: HistoryComparison;
   readonly log: readonly string[];
   state: PendingState;
+  verdict?: string;
   /** Whether it can't ask the leader, nor answer. */
   isAway: boolean;
 }
@@ -32,6 +33,8 @@ interface TestMember {
 class TestCluster {
   readonly all: readonly TestMember[];
   leader = 0;
+  /** The other members are learners. */
+  voters = 5;
   readonly #commands: Command[] = [
     { kind: "report-state-level", ...LEVEL },
     { kind: "raise-state-level", ...LEVEL },
@@ -106,8 +109,16 @@ class TestCluster {
       isAway: false,
       comparison: new HistoryComparison({
         ...context,
+        outvoted(verdict) {
+          created.verdict = verdict;
+        },
         raft: {
-          configuration: () => ({ ...EMPTY_CONFIGURATION, members: members() }),
+          configuration: () => {
+            const voters = members()
+              .slice(0, this.voters)
+              .map(({ key }) => key);
+            return { ...EMPTY_CONFIGURATION, members: members(), voters };
+          },
           route: () => {
             const leader = members()[this.leader] as Member;
             return leader === member ? { kind: "self" } : { kind: "other", leader };
@@ -281,3 +292,33 @@ test("what a backup has found is told at once, and reaches the other members ear
     assert.doesNotMatch(second.log.join(), /the same again/);
   });
 });
+
+/** Each letter is the data of one member; those with a dash are away. */
+for (const [data, voters, outvoted] of [
+  ["aab", 3, [2]],
+  ["baa", 3, [0]],
+  ["ab", 2, []],
+  ["abc", 3, []],
+  ["aab--", 5, []],
+  ["aaab-", 5, [3]],
+  ["aabb", 4, []],
+  ["aabbb", 3, [2, 3, 4]],
+  ["ab-bb", 3, []],
+] as const) {
+  test(`N94: with the data ${data} and ${voters} voters, these end: [${outvoted}]`, async () => {
+    await withCluster({ members: data.length }, async (cluster) => {
+      cluster.voters = voters;
+      for (const [at, member] of cluster.all.entries()) {
+        member.isAway = data[at] === "-";
+        apply(member.state, put(1, data.charCodeAt(at)));
+      }
+      cluster.run();
+      await cluster.pass(3 * MINUTE_MS);
+      assert.ok(cluster.all[0]?.comparison.warning);
+      assert.deepEqual(
+        cluster.all.flatMap(({ verdict }, at) => (verdict ? [at] : [])),
+        outvoted,
+      );
+    });
+  });
+}

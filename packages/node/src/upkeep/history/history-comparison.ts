@@ -23,7 +23,13 @@ import { HASH_HISTORY } from "../../readers/hash-history.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
 import type { NodeContext } from "../../runtime/node-context.ts";
 import { refuseIfStopping } from "../../runtime/readers.ts";
-import { type Difference, describeDamage, findDifference, nextSpan } from "./comparison-rules.ts";
+import {
+  type Difference,
+  describeDamage,
+  findDifference,
+  isOutvoted,
+  nextSpan,
+} from "./comparison-rules.ts";
 
 /** Time from the end of one comparison to the beginning of the next one, in ms. */
 const COMPARE_EVERY_MS = 600_000;
@@ -40,6 +46,8 @@ export interface HistoryComparisonParts
   extends Pick<NodeContext, "calls" | "logger" | "self">,
     HashSpanParts {
   readonly raft: Pick<RaftMember, "configuration" | "route">;
+  /** N94: ends this member for good. */
+  readonly outvoted: (verdict: string) => void;
 }
 
 /** One comparison, as far as this member knows. */
@@ -106,6 +114,13 @@ export class HistoryComparison {
     this.#difference = findDifference(span, hashes, raft.configuration());
     if (this.#difference !== undefined) logger.warn(this.#difference.message);
     if (this.#round !== undefined) this.#round.isOutdated = true;
+    this.#endIfOutvoted(hashes);
+  }
+
+  #endIfOutvoted(hashes: readonly MemberHash[]): void {
+    const { outvoted, raft, self } = this.#parts;
+    if (this.#difference !== undefined && isOutvoted(self.key, hashes, raft.configuration()))
+      outvoted(this.#difference.message);
   }
 
   /** Answers a member that believes this node leads. */
@@ -207,9 +222,11 @@ export class HistoryComparison {
     const found = findDifference(span, hashes, configuration);
     if (found !== undefined) {
       const isEarly = endedMs === undefined || clock.monotonicMs() < endedMs + VERDICT_WAIT_MS;
-      if (!found.hasMajority && missing.length > 0 && isEarly) return;
+      const isDecided = found.hasMajority || isOutvoted(self.key, hashes, configuration);
+      if (!isDecided && missing.length > 0 && isEarly) return;
       this.#difference = found;
       if (found.message !== last?.message) logger.warn(found.message);
+      this.#endIfOutvoted(hashes);
       return;
     }
     if (last === undefined) return;
