@@ -175,7 +175,9 @@ test("a command is registered for as long as it lives", async () => {
   await using ending = run("ending", "sh", "-c", "exit 3");
   await using missing = run("missing", "/no/such/program");
   await using stopped = run("stopped", "sh", "-c", script);
-  await using killed = run("killed", "sh", "-c", script);
+  // On Linux, this puts the work into another process group.
+  const limit = process.platform === "linux" ? "timeout 100" : "";
+  await using killed = run("killed", "sh", "-c", `${limit} sh -c "$0"; true`, script);
   const [, pid] = await killed.saw(/pid (\d+)/);
   await stopped.saw(/pid/);
   await becomes("stopped", "passing");

@@ -6,6 +6,7 @@ export {
   withLeastMemory,
 } from "./process/garbage-collector.ts";
 export { bytesWithProgress, chunksOf, firstLine, interruptible } from "./process/interruptible.ts";
+export { isPipedInto, type JobProcess, processesOf, signalJob } from "./process/job-processes.ts";
 export { checkPorts, type WantedPort, whyNotListen } from "./process/port-check.ts";
 export {
   hasTerminal,
@@ -13,4 +14,4 @@ export {
   type StopSignal,
   watchStopSignals,
 } from "./process/stop-signal.ts";
-export { killAfter, SHELL, signalGroup, spawnWatched, type Watched } from "./process/watchdog.ts";
+export { killAfter, SHELL, spawnWatched, type Watched } from "./process/watchdog.ts";

@@ -3,27 +3,29 @@ import { type ChildProcess, type IOType, spawn } from "node:child_process";
 import { accessSync, constants, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Environment } from "../options/read-environment.ts";
-
-export const HAS_GROUPS: boolean = process.platform !== "win32";
+import { HAS_GROUPS, KILL_JOB, signalGroup } from "./job-processes.ts";
 
 export const SHELL = "/bin/sh";
 
 /**
- * Its input names the process group of the program and, after a minus, that of the current timer. The
- * input ends when this process does.
+ * Its input names the leader of the job and, after a minus, the group of the current timer. The input
+ * ends when this process does.
  */
-const WATCHDOG = `group= timer=
-  while read -r line; do case $line in -*) timer=$line;; *) group=-$line;; esac; done
-  for each in $group $timer; do kill -s KILL -- "$each"; done`;
+const WATCHDOG = `${KILL_JOB}
+  job= timer=
+  while read -r line; do case $line in -*) timer=$line;; *) job=$line;; esac; done
+  [ -z "$job" ] || kill_job "$job"
+  [ -z "$timer" ] || kill -s KILL -- "$timer"`;
 
 /** The trap makes it wait for its `sleep`, which would otherwise stay as a zombie in a container. */
-const TIMER = 'trap exit TERM; sleep "$1" || exit; kill -s KILL -- "-$2"';
+const TIMER = `${KILL_JOB}
+  trap exit TERM; sleep "$1" || exit; kill_job "$2"`;
 
 /** The variables that a shell sets when it starts. */
 const OF_SHELL = ["IFS", "OLDPWD", "PS1", "PS2", "PS4", "PWD", "SHLVL"];
 
 export interface Watched {
-  /** Leads a process group of its own. */
+  /** Leads a session of its own. */
   readonly program: ChildProcess;
   /** Kill it once the program has ended. Undefined on a system without a shell. */
   readonly watchdog: ChildProcess | undefined;
@@ -54,7 +56,7 @@ export function spawnWatched(
 }
 
 /**
- * Kills the program's group after this time, even if this process is stopped or hangs until then.
+ * Kills the program's job after this time, even if this process is stopped or hangs until then.
  * Returns the function that calls that off.
  */
 export function killAfter({ program, watchdog }: Watched, durationMs: number): () => void {
@@ -71,15 +73,6 @@ export function killAfter({ program, watchdog }: Watched, durationMs: number): (
   return () => {
     if (timer.exitCode === null && timer.signalCode === null) signalGroup(pid, "SIGTERM");
   };
-}
-
-/** Returns false if no process of the group is left. Signal 0 only asks that. */
-export function signalGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(HAS_GROUPS ? -leader : leader, signal);
-  } catch {
-    return false;
-  }
 }
 
 function startWatchdog(): ChildProcess | undefined {

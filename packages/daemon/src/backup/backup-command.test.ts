@@ -30,14 +30,16 @@ test("N262: a command fails if it takes too long, or takes the file away", async
   await assert.rejects(run("true", `${FILE}.gone`, timeoutMs), /must leave/);
 });
 
-test("N262: the children of a command end with it", async (t) => {
+test("N262: the children of a command end with it, also under timeout", async (t) => {
   const server = createServer();
   t.after(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
-  const script = `"${process.execPath}" -e 'net.connect(${portOf(server)}, "127.0.0.1")' & wait`;
+  const limit = process.platform === "linux" ? "timeout 60" : "";
+  const script = `${limit} "${process.execPath}" -e 'net.connect(${portOf(server)}, "127.0.0.1")' & wait`;
   const stopping = new AbortController();
   const running = runBackupCommand({ script, timeoutMs }, FILE, silentLogger, stopping.signal);
   const [ofChild] = await once(server, "connection");
   stopping.abort();
-  await Promise.all([assert.rejects(running), once(ofChild, "close")]);
+  const closed = once(ofChild, "close", { signal: AbortSignal.timeout(20_000) });
+  await Promise.all([assert.rejects(running), closed]).finally(() => ofChild.destroy());
 });

@@ -3,7 +3,7 @@ import { access } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "@caucus/base";
 import { withoutOwnVariables } from "@caucus/cli-base/internal";
-import { SHELL, signalGroup, spawnWatched } from "@caucus/cli-base/internal/process";
+import { SHELL, signalJob, spawnWatched } from "@caucus/cli-base/internal/process";
 import type { BackupCommand } from "../options/backup-schema.ts";
 
 /** So much of the end of the command's output is logged. */
@@ -46,7 +46,7 @@ export async function runBackupCommand(
     ),
   ]);
   timer.abort();
-  if (program.pid !== undefined) signalGroup(program.pid, "SIGKILL");
+  if (program.pid !== undefined) signalJob(program.pid, "SIGKILL");
   watchdog?.kill("SIGKILL");
   await Promise.race([closed, sleep(OUTPUT_WAIT_MS, undefined, { ref: false })]);
   for (const pipe of pipes) pipe?.destroy();

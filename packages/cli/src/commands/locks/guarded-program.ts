@@ -5,17 +5,23 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { type Environment, ExitError, systemCode } from "@caucus/cli-base/internal";
 import {
+  type JobProcess,
   killAfter,
-  signalGroup,
+  signalJob,
   spawnWatched,
   type Watched,
 } from "@caucus/cli-base/internal/process";
+import { leftoverWork } from "./leftover-work.ts";
 
 /** How often the processes are looked for while they are being stopped, and the lease at other times. */
 const LOOK_EVERY_MS = 20;
 const LOOK_AT_LEASE_MS = 100;
 
-/** How long killed processes get to vanish. Zombies that nobody collects never do. */
+/** Leftover processes are named after this time, in which a daemon has usually detached itself. */
+const NAME_AFTER_MS = 500;
+const LOOK_AT_LEFTOVERS_MS = 250;
+
+/** How long killed processes get to vanish. One that waits for a disk may never do so. */
 const VANISH_MS_MAX = 1_000;
 
 /** The share of the time to live that the grace may take. Until then, renewals can still succeed. */
@@ -38,15 +44,17 @@ export interface Guard {
   readonly ttlMs: number;
   /** The time between SIGTERM and SIGKILL, as far as the lease lasts. */
   readonly graceMs: number;
+  /** If this is given, the job lasts until the processes that the program leaves behind have ended. */
+  readonly onLeftovers?: (processes: readonly JobProcess[]) => void;
 }
 
-/** It gets a process group of its own, so that signals also reach whatever it has started. */
+/** It gets a session of its own, so that signals also reach whatever it has started. */
 export class GuardedProgram {
   readonly #watched: Watched;
-  #isAskedToEnd = false;
+  #endingSignal: NodeJS.Signals | undefined;
   #stopped: Promise<void> | undefined;
   #isOverdue = false;
-  /** When the timer outside this process kills the group, as a time of `performance.now()`. */
+  /** When the timer outside this process kills the job, as a time of `performance.now()`. */
   #timerAtMs = Number.NEGATIVE_INFINITY;
   #cancelTimer: () => void = () => {};
 
@@ -57,12 +65,14 @@ export class GuardedProgram {
   /** Returns false if none of its processes is left. Signal 0 only asks that. */
   signal(signal: NodeJS.Signals | 0): boolean {
     const { pid } = this.#watched.program;
-    return pid !== undefined && signalGroup(pid, signal);
+    // That would stop a process group such as that of `timeout`, and nothing would continue it.
+    if (signal === "SIGTSTP") return true;
+    return pid !== undefined && signalJob(pid, signal);
   }
 
-  /** Passes on a signal that asks it to end. Once it has, the rest of its group is ended too. */
+  /** Passes on a signal that asks it to end. Once it has, the rest of its job is ended too. */
   askToEnd(signal: NodeJS.Signals): void {
-    this.#isAskedToEnd = true;
+    this.#endingSignal = signal;
     this.signal(signal);
   }
 
@@ -85,10 +95,13 @@ export class GuardedProgram {
     const looking = setInterval(look, Math.min(LOOK_AT_LEASE_MS, guard.ttlMs / 20));
     try {
       look();
-      const [code, killedBy] = await this.#exit();
-      if (code === null || this.#isAskedToEnd) stop();
+      const [code, signal] = await this.#exit();
+      const killedBy = signal ?? (await this.#outlastLeftovers(guard));
+      // If this process has hung, the timer may be what ended the job.
+      look();
+      if (killedBy !== undefined || this.#endingSignal !== undefined) stop();
       await this.#stopped;
-      if (!this.#isOverdue) return code ?? 128 + constants.signals[killedBy];
+      if (!this.#isOverdue) return killedBy ? 128 + constants.signals[killedBy] : Number(code);
       const message = "the lock could not be renewed in time, so the command was stopped";
       throw new CaucusError("lock_lost", message);
     } finally {
@@ -99,14 +112,33 @@ export class GuardedProgram {
     }
   }
 
-  async #exit(): Promise<[code: number | null, killedBy: NodeJS.Signals]> {
+  async #exit(): Promise<[code: number | null, killedBy: NodeJS.Signals | null]> {
     const { program } = this.#watched;
     try {
-      return (await once(program, "exit")) as [number | null, NodeJS.Signals];
+      return (await once(program, "exit")) as [number | null, NodeJS.Signals | null];
     } catch (thrown) {
       const file = JSON.stringify(program.spawnfile);
       throw new ExitError("cannotRun", `${file} can't be started (${systemCode(thrown)})`);
     }
+  }
+
+  /** Resolves with the signal that has cut their work short, if any. */
+  async #outlastLeftovers({ onLeftovers }: Guard): Promise<NodeJS.Signals | undefined> {
+    const { pid } = this.#watched.program;
+    if (onLeftovers === undefined || pid === undefined || this.#endingSignal) return undefined;
+    const nameAtMs = performance.now() + NAME_AFTER_MS;
+    let isNamed = false;
+    while (this.#stopped === undefined && this.#endingSignal === undefined) {
+      const left = leftoverWork(pid);
+      // One look can miss a process that starts another and ends.
+      if (left.length === 0 && leftoverWork(pid).length === 0) return undefined;
+      if (!isNamed && left.length > 0 && performance.now() >= nameAtMs) {
+        isNamed = true;
+        onLeftovers(left);
+      }
+      await sleep(isNamed ? LOOK_AT_LEFTOVERS_MS : LOOK_EVERY_MS);
+    }
+    return this.#endingSignal;
   }
 
   /** A renewal moves the end by a third of the time to live. Smaller differences are those of clocks. */
@@ -123,14 +155,14 @@ export class GuardedProgram {
   async #stop({ graceMs, remainingMs }: Guard): Promise<void> {
     const endMs = performance.now() + graceMs;
     this.signal("SIGTERM");
-    await this.#whileAnyIsLeft(() => Math.min(endMs - performance.now(), remainingMs()));
-    this.signal("SIGKILL");
+    await this.#whileAnyIsLeft(0, () => Math.min(endMs - performance.now(), remainingMs()));
     const goneMs = performance.now() + VANISH_MS_MAX;
-    await this.#whileAnyIsLeft(() => goneMs - performance.now());
+    // Repeated, since a process group may have begun while the others were killed.
+    await this.#whileAnyIsLeft("SIGKILL", () => goneMs - performance.now());
   }
 
-  async #whileAnyIsLeft(leftMs: () => number): Promise<void> {
-    for (let ms = leftMs(); this.signal(0) && ms > 0; ms = leftMs())
+  async #whileAnyIsLeft(signal: NodeJS.Signals | 0, leftMs: () => number): Promise<void> {
+    for (let ms = leftMs(); this.signal(signal) && ms > 0; ms = leftMs())
       await sleep(Math.min(ms, LOOK_EVERY_MS));
   }
 }

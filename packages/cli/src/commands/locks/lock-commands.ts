@@ -17,7 +17,7 @@ import {
   shownValue,
 } from "@caucus/cli-base/internal";
 import { accessVariables, CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
-import { hasTerminal } from "@caucus/cli-base/internal/process";
+import { hasTerminal, type JobProcess } from "@caucus/cli-base/internal/process";
 import {
   type Client,
   type HeldLock,
@@ -28,6 +28,7 @@ import {
 } from "@caucus/client";
 import { aborted, reporter, untilStopped } from "../client/until-stopped.ts";
 import { ENDING_SIGNALS, GuardedProgram, OTHER_SIGNALS } from "./guarded-program.ts";
+import { WAITER_TITLE } from "./leftover-work.ts";
 
 // The locks within which this process runs, as the `caucus lock` commands around it have told it.
 
@@ -68,7 +69,7 @@ const COMMAND = {
 const ABOUT_COMMAND = [
   "The command finds the name and the fencing token in CAUCUS_LOCK and CAUCUS_LOCK_TOKEN. caucus kv reads them, and writes only while they are valid.",
   "Signals are forwarded to the command (SIGHUP only on a terminal), and its exit code becomes that of caucus. The command can use standard input and output, but not /dev/tty, and Ctrl+Z does nothing.",
-  "If the lock is lost or can't be renewed, the command's process group gets SIGTERM, then SIGKILL before the lease can expire, and caucus exits with 12. After a signal, too, the group is ended before the lock passes on. But if the command ends by itself, only fencing stops what it leaves running.",
+  "If the lock is lost or can't be renewed, all processes of the command get SIGTERM, then SIGKILL before the lease can expire, and caucus exits with 12. After a signal, too, they are ended before the lock passes on. If the command ends by itself, what it leaves running keeps the lock, unless that has called setsid.",
 ];
 
 const NOTICE_AFTER_MS = 1_000;
@@ -181,6 +182,7 @@ async function hold(flags: LockFlags, context: CommandContext, job: Job): Promis
     if (flags.waitMs === undefined)
       throw new ExitError("usage", `${problem}; if it outlives that holder, give --wait-ms`);
     context.stderr.write(`caucus: ${printable(problem)}, unless it outlives that holder\n`);
+    process.title = WAITER_TITLE;
   }
   if (job.argv.length > 0) return holdForProgram(flags, context, job);
   const announce = ({ lease, name, signal, token }: HeldLock): Promise<never> => {
@@ -217,7 +219,10 @@ async function holdForProgram(
       ...lockVariables(context.environment, name, token),
     });
     for (const other of OTHER_SIGNALS) process.on(other, passOn);
-    return program.finished({ signal, remainingMs, ttlMs: flags.ttlMs, graceMs: flags.graceMs });
+    const { graceMs, ttlMs } = flags;
+    const onLeftovers = (left: readonly JobProcess[]): void =>
+      void context.stderr.write(`caucus: ${printable(leftoversText(left))}\n`);
+    return program.finished({ signal, remainingMs, ttlMs, graceMs, onLeftovers });
   };
   // Under nohup, SIGHUP must end nothing.
   const isAttached = hasTerminal();
@@ -237,4 +242,12 @@ async function holdForProgram(
     for (const signal of [...ENDING_SIGNALS, ...OTHER_SIGNALS])
       process.off(signal, passOn).off(signal, onEnding);
   }
+}
+
+const NAMED_MAX = 10;
+
+function leftoversText(left: readonly JobProcess[]): string {
+  const names = left.slice(0, NAMED_MAX).map(({ name, pid }) => `${pid} (${name})`);
+  const more = left.length > NAMED_MAX ? `, and ${left.length - NAMED_MAX} more` : "";
+  return `the command has ended, but the lock stays held until these processes end: ${names.join(", ")}${more}; start a daemon with setsid`;
 }
