@@ -9,7 +9,13 @@ import {
   watchMessageSchema,
 } from "@caucus/api";
 import { withClient } from "@caucus/cli/internal";
-import { type Client, createClient, parseClusterEvent, type Transport } from "@caucus/client";
+import {
+  type Client,
+  createClient,
+  nodeTransport,
+  parseClusterEvent,
+  type Transport,
+} from "@caucus/client";
 import { EVERY_CALL } from "./every-call.ts";
 
 interface Schema {
@@ -93,8 +99,7 @@ test("the list of calls is complete", async () => {
   );
 });
 
-test("every call takes fields, values of enums and kinds of messages that it does not know", async (t) => {
-  const warnings = t.mock.method(process, "emitWarning", () => {});
+test("every call takes fields, values of enums and kinds of messages that it does not know", async () => {
   const client = await futureClient();
   for (const [name, call] of Object.entries(EVERY_CALL))
     await assert.doesNotReject(call(client, {} as never), name);
@@ -102,28 +107,7 @@ test("every call takes fields, values of enums and kinds of messages that it doe
   assert.equal(parseClusterEvent(JSON.stringify(futureOf(clusterEventSchema))).kind, NEW);
   for (const keys of [client.bytes(), client.json()])
     await assert.rejects(keys.get("k"), { code: "invalid_value", message: /newer client/ });
-  assert.equal(warnings.mock.callCount(), 0);
 });
-
-test("every call warns once of an unknown option, and goes on", async (t) => {
-  const warnings = t.mock.method(process, "emitWarning", () => {});
-  const client = await futureClient();
-  for (const [place, [name, call]] of Object.entries(EVERY_CALL).entries()) {
-    const options = { [`colour${place}`]: "blue", ttl: undefined } as never;
-    await call(client, options);
-    await call(client, options);
-    assert.equal(warnings.mock.callCount(), place + 1, name);
-    assert.match(
-      `${warnings.mock.calls[place]?.arguments[0]}`,
-      /ignores the unknown option "colour/,
-    );
-  }
-});
-
-const GUARDS =
-  `ttl ttl_ms TTL expiresIn expireAt maxAge EX NX cas ifRevision ifMatch If-None-Match ifNotExists
-  modRevision prevValue expectedVersion version etag fence fencingToken lockToken token leaseId sequence
-  idempotencyKey overwrite dryRun cluster`.split(/\s+/);
 
 /** Options of some calls, with the calls that honour them. */
 const HONOURED: Readonly<Record<string, RegExp>> = {
@@ -136,15 +120,17 @@ const HONOURED: Readonly<Record<string, RegExp>> = {
   consistency: /^(list|backup|discover|services\.(list|show|nodes|instancesOn|history))$/,
   limit: /^(list|listLocks|top|usage|leases\.(show|list)|services\.history)$/,
   waitMs: /^(lock|elect)$/,
+  check: /^services\.heartbeat$/,
   force: /^(promote|demote|removeMember)$/,
   from: /^(watch|changes)$/,
 };
 
-test("every call refuses a guard, an expiry or another call's option that it can't honour", async () => {
+test("every call refuses an option that it does not know, unless that is undefined", async () => {
   const client = await futureClient();
   for (const [name, call] of Object.entries(EVERY_CALL)) {
+    await call(client, { ttl: undefined } as never);
     const others = Object.keys(HONOURED).filter((option) => !HONOURED[option]?.test(name));
-    for (const option of [...GUARDS, ...others]) {
+    for (const option of ["colour", "tag", "ttl", "ifRevision", ...others]) {
       const refusal = {
         code: "invalid_argument",
         message: new RegExp(`honour the option "${option}"`),
@@ -154,16 +140,32 @@ test("every call refuses a guard, an expiry or another call's option that it can
   }
   await assert.rejects(client.lease({ id: "7", ttlMs: 1_000 }), /keeps its 60000 ms/);
   assert.throws(() => client.watch({ key: "k", revision: 1 } as never), /"revision"/);
+  await assert.rejects(client.get("k", AbortSignal.abort() as never), /an object with fields/);
+  assert.throws(() => nodeTransport({ caFile: "ca.pem" } as never), /option "caFile"/);
 });
 
-test("a refused option leaves the key as it was, and an answer can be handed back", (t) =>
+test("a refused option leaves the key as it was, and an answer can be handed back", () =>
   withClient(async (client) => {
-    const warnings = t.mock.method(process, "emitWarning", () => {});
     for (const options of [{ ttlMs: 1_000 }, { ifRevision: 1 }, 1_000])
       await assert.rejects(client.write("k", "v", options as never), { outcome: "not_applied" });
     assert.equal(await client.get("k"), undefined);
     await client.setRetention({ ...(await client.retention()), revisionsMax: 5_000 });
     const { id } = await client.leases.grant(60_000);
     await (await client.lease(await client.leases.show(id))).revoke();
-    assert.equal(warnings.mock.callCount(), 0);
+  }));
+
+test("json() refuses a number that it would change, also in a list or a watch", () =>
+  withClient(async (client) => {
+    const refused = { code: "invalid_value", message: /"k".*the number .*would be rounded/ };
+    for (const number of ["9007199254740993", "-9007199254740993", `${2n ** 63n}`, "1e400"]) {
+      const { revision } = await client.write("k", `{"a": ["\\"", {"id": ${number}}]}`);
+      await assert.rejects(client.json().get("k"), refused, number);
+      await assert.rejects(client.json().list("k"), refused);
+      const watch = client.json().watch("k", { from: revision });
+      await assert.rejects(watch[Symbol.asyncIterator]().next(), refused);
+    }
+    for (const value of [2 ** 53, 2 ** 63, 1e20, 1e300, 0.1 + 0.2, '" 9007199254740993']) {
+      await client.json().write("k", value);
+      assert.equal((await client.json().get("k"))?.value, value);
+    }
   }));

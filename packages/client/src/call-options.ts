@@ -1,9 +1,5 @@
-/**
- * No option of a call is passed over in silence. One that is unknown gets a warning. One that looks like
- * a guard or an expiry, or that another call would honour, is refused: its caller relies on it.
- */
+/** An option of a call is honoured or refused. */
 import { CaucusError } from "@caucus/base";
-import { nodeProcess } from "./platform.ts";
 
 /** `immediate` returns no promise, so it throws. The error of a `write` has an outcome. */
 type CallKind = "read" | "write" | "immediate";
@@ -27,20 +23,6 @@ export function options(...names: readonly string[]): Fields {
 
 /** For an argument that has no fields, or whose fields go to the node, which refuses unknown ones. */
 export const _: undefined = undefined;
-
-/** The options that some call, or the client, takes. `onInterrupted` only listens, so it is not among them. */
-const KNOWN = new Set(
-  `after afterEncoding cluster consistency endpoints force from id key limit only prefix retryPauseMs
-   rpcAddress signal silenceMs timeoutMs to transport until wait waitMs`.split(/\s+/),
-);
-
-/** Words for a condition, a fence or an expiry, here or in other stores. Matched against `snake_case`. */
-const GUARD =
-  /(^|_)(if|unless|when|only|cas|nx|xx|ex|px|(ex|px)at|e_?tag|match|(mod|create)?rev(ision)?|version|index|prev(ious)?|exists?|absent|overwrite|create|lock|token|lease|session|sequence|age|lifetime|dry)s?(_|$)|ttl|expir|expect|fenc|guard|condition|compare|idempoten|ephemeral|time_to_live|^if(not|un)?(match|exist|rev|ver|mod|absent)/;
-
-function looksLikeGuard(name: string): boolean {
-  return GUARD.test(name.replace(/([a-z\d])([A-Z])|-/g, "$1_$2").toLowerCase());
-}
 
 /** The same calls, each of which first checks its arguments. `prefix` goes before their names. */
 export function checked<Calls extends object>(
@@ -80,18 +62,12 @@ export function checkFields(
     const outcome = kind === "write" ? "not_applied" : undefined;
     throw new CaucusError("invalid_argument", `${call}() ${problem}; ${allowed()}`, { outcome });
   };
-  if (typeof given !== "object" || given instanceof AbortSignal) {
-    // After a value, a bare number is likely meant as its expiry.
-    if (names.includes("lease")) refuse("takes its options as an object with fields");
-    warnOnce(`${call}() ignores options that are no object with fields; ${allowed()}`);
-    return;
-  }
+  if (typeof given !== "object" || given instanceof AbortSignal)
+    refuse("takes its options as an object with fields");
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined || names.includes(name) || readOnly?.includes(name)) continue;
     const shown = JSON.stringify(name.slice(0, 100));
-    if (KNOWN.has(name) || looksLikeGuard(name))
-      refuse(`can't honour the option ${shown}${names.includes("lease") ? hintFor(name) : ""}`);
-    warnOnce(`${call}() ignores the unknown option ${shown}; ${allowed()}`);
+    refuse(`can't honour the option ${shown}${names.includes("lease") ? hintFor(name) : ""}`);
   }
 }
 
@@ -100,14 +76,4 @@ function hintFor(name: string): string {
   return /^if|cas|nx|exist|rev|version/i.test(name)
     ? ": for conditions, see transaction().if()"
     : "";
-}
-
-const WARNINGS_MAX = 1_000;
-const warned = new Set<string>();
-
-function warnOnce(message: string): void {
-  if (warned.has(message) || warned.size >= WARNINGS_MAX) return;
-  warned.add(message);
-  if (nodeProcess !== undefined) nodeProcess.emitWarning(message, "CaucusWarning");
-  else console.warn(`Caucus: ${message}`);
 }

@@ -2,7 +2,7 @@
 import { CaucusError, encodeUtf8, utf8At } from "@caucus/base";
 import { parseJson } from "../answers/json.ts";
 import { withOutcome } from "../requests/failures.ts";
-import { losslessJson } from "../requests/lossless.ts";
+import { losslessJson, roundedNumberIn } from "../requests/lossless.ts";
 
 /** The largest value that a cluster accepts. */
 export const VALUE_BYTES_MAX: number = 1_536 * 1_024;
@@ -67,6 +67,12 @@ export function jsonFormat<In, Out>(schema?: StandardSchema<In, Out>): ValueForm
   async function decode({ encoding, value }: EncodedValue, what: string): Promise<Out> {
     const json = isBase64(encoding, what) ? undefined : parseJson(value.replace(/^\uFEFF/, ""));
     if (json === undefined) throw invalid(what, "is not JSON");
+    const rounded = roundedNumberIn(value)?.slice(0, 100);
+    if (rounded !== undefined)
+      throw invalid(
+        what,
+        `has the number ${rounded}, which would be rounded; read the value as text, or store the number as a string`,
+      );
     if (schema === undefined) return json as Out;
     const result = await schema["~standard"].validate(json);
     if (result.issues === undefined) return result.value;

@@ -38,6 +38,22 @@ export function losslessJson(
   });
 }
 
+/** In valid JSON, these are its strings and its numbers. */
+const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/gi;
+
+/** The first number in valid JSON that is beyond all doubles, or an integer that would be written back as another. */
+export function roundedNumberIn(json: string): string | undefined {
+  if (!/\d{16}|\de\+?\d{3}/i.test(json)) return undefined;
+  const digitsOf = (number: string): string => number.replace(/e.*|\D/g, "").replace(/0+$/, "");
+  for (const [token] of json.matchAll(TOKENS)) {
+    if (token.startsWith('"')) continue;
+    const read = Number(token);
+    if (!Number.isFinite(read)) return token;
+    if (/^-?\d{16,}$/.test(token) && digitsOf(token) !== digitsOf(String(read))) return token;
+  }
+  return undefined;
+}
+
 /** @throws CaucusError `invalid_argument` unless these fields of a request arrive as they are */
 export function requireLossless(fields: unknown): void {
   if (fields === undefined) return;

@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import { CaucusError, decodeText, HostCache, SentEventReader } from "@caucus/base";
 import { fieldOf, parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
+import { checkFields } from "../call-options.ts";
 import { clock } from "../requests/clock.ts";
 import { distrust, isDistrusted, noteOpened } from "./connection-trust.ts";
 import { directAgent, isLoopback } from "./loopback.ts";
@@ -44,8 +45,11 @@ export interface NodeTransportOptions {
   readonly agent?: object;
 }
 
-/** @throws CaucusError `invalid_argument` for a CA, certificate or key that can't be used */
+const OPTIONS = { names: ["ca", "cert", "key", "readCertificate", "servername", "agent"] };
+
+/** @throws CaucusError `invalid_argument` for an unknown option, or a CA, certificate or key that can't be used */
 export function nodeTransport(options: NodeTransportOptions = {}): Transport {
+  checkFields("nodeTransport", options, OPTIONS, "immediate");
   const ca = pemOf("the CA", options.ca);
   checkPems({ ca });
   const certificate = certificateOf(options);
