@@ -19,7 +19,6 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
   const run = (line: string) => runCommand([...line.split(" "), ...asRoot]);
   await eventually("a key", () => cluster.caucus("kv", "put", "app/a", "1"));
   const lines = [
-    "auth quota delete app/*",
     "auth quota set app/* --keys-max 2",
     "auth can read app/* --prefix",
     "kv list app/*",
@@ -47,6 +46,18 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
   assert.match((await run("kv delete app/* --prefix")).out, /keys deleted: 1/);
   assert.equal((await run("auth quota delete app/*")).code, 0);
   assert.match((await run("auth role set b read=app/")).err, /only the one key.*'read=app\/\*'/);
+  assert.doesNotMatch((await run("auth role list")).out, /^b /m);
+  assert.equal((await run("auth role set b read=app/ --literal")).code, 0);
+
+  await run("auth quota set app/ --keys-max 9");
+  await run("throttle set token:app --rate 9");
+  for (const line of [
+    "auth quota delete app",
+    "auth quota delete app/*",
+    "throttle delete token:ap",
+  ])
+    assert.equal((await run(line)).code, 8, line);
+  assert.equal((await run("throttle delete token:app")).code, 0);
 
   assert.equal((await run("auth user set cert:app --disabled")).err, "");
   await run("auth settings --etcd-users on");
@@ -105,21 +116,24 @@ test("a guessed variable, command or port gets the right one", async () => {
   assert.deepEqual(await runCommand(["version"]), await runCommand(["--version"]));
 });
 
-test("N28: a removal that leaves a member of that id says so", async () => {
+test("N28: a removal takes the learner that stands by too, unless it is to stay", async () => {
   await withCluster({ flags: ["--replace-after-ms=3600000"] }, async (cluster) => {
-    const [one, three] = [cluster.node(1), cluster.node(3)];
-    await three.kill("SIGTERM");
-    await rm(three.dataDirectory, { recursive: true });
-    await three.start();
-    await eventually(
-      "a learner stands by",
-      async () => (await clusterView(one)).members.length === 4,
-    );
-    const remove = () => runCommand(["cluster", "remove", "3", `--endpoint=${one.apiAddress}`]);
-    const first = await remove();
-    assert.match(`${first.code} ${first.err}`, /^0 .*another member with the id 3 stays/);
-    const second = await remove();
-    assert.deepEqual([second.code, second.err], [0, ""]);
-    assert.equal((await clusterView(one)).members.length, 2);
+    const one = cluster.node(1);
+    const ids = async () => (await clusterView(one)).members.map(({ id }) => id).sort();
+    for (const [id, more, left] of [
+      [3, ["--keep-replacement"], [1, 2, 3]],
+      [2, [], [1, 3]],
+    ] as const) {
+      const node = cluster.node(id);
+      await node.kill("SIGTERM");
+      await rm(node.dataDirectory, { recursive: true });
+      await node.start();
+      await eventually("a learner stands by", async () => (await ids()).length === 4);
+      const run = (...words: string[]) =>
+        runCommand(["cluster", ...words, `${id}`, `--endpoint=${one.apiAddress}`]);
+      const { code, err } = await run("remove", ...more);
+      assert.deepEqual([code, err, await ids()], [0, "", left]);
+      if (id === 3) await eventually("its vote", async () => (await run("promote")).code === 0);
+    }
   });
 });

@@ -62,10 +62,12 @@ const FORMS: Readonly<Record<string, readonly string[]>> = {
 /** These take locks of their own, examine the machine, or need a registry or a secret, and are tested with processes. */
 const ELSEWHERE = ["lock", "elect", "doctor", "service", "auth user passwords"];
 
-/** Flags that act only on what the recorder refuses, on a file, or on a prefix with a `*`. */
+/** Flags that act only on what the recorder refuses, on a file, or on unusual arguments. */
 const UNSEEN = [
   ...["list", "watch", "changes", "diff", "usage"].map((word) => `kv ${word} --literal`),
-  ...["set", "delete"].map((word) => `auth quota ${word} --literal`),
+  "auth quota set --literal",
+  "auth role set --literal",
+  "cluster remove --keep-replacement",
   "lease keep-alive --once",
   "cluster add --no-wait",
   "kv revert --controllers-stopped",
@@ -97,7 +99,7 @@ function withRecorder(
         `${method} ${url.replaceAll(/(timeout_ms=|session=|sessions\/)\d+/g, "$1N")} ${sent}`,
       );
       const isPassed =
-        method === "GET" ? !/watch|backup|top|throttles/.test(url) : /lock=|\/sessions/.test(url);
+        method === "GET" ? !/watch|backup|top/.test(url) : /lock=|\/sessions/.test(url);
       const headers = sent === "" ? {} : { "content-type": `${request.headers["content-type"]}` };
       const answer = isPassed
         ? await fetch(endpoint + url, { method, headers, body: sent || null })

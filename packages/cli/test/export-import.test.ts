@@ -93,7 +93,8 @@ test("kv put keeps the flags of a key, or says that it can't", () =>
       assert.deepEqual([err, found?.value, found?.flags], ["", value, "42"]);
       assert.equal(JSON.parse(out).revision, found?.modRevision);
     }
-    assert.match((await run(endpoint, "kv put a 4 --ttl 1m")).err, /had Consul's flags 42/);
+    assert.match((await run(endpoint, "kv put a 4 --ttl 1m")).err, /Consul's flags 42.*--lease/);
+    assert.equal((await client.get("a"))?.flags, "42");
     await assert.rejects(client.write("a", "", { flags: "-1" }), /flags must be an integer/);
   }));
 

@@ -12,6 +12,7 @@ import { createHttpServer, type HttpServer } from "@caucus/http";
 import { createFakeKvService, type FakeKvService } from "@caucus/http/testing";
 import * as node from "@caucus/node";
 import { type Ran, type RunOptions, runCommand } from "../testing/run-command.ts";
+import { withClient } from "../testing/served-client.ts";
 
 let service: FakeKvService;
 let server: HttpServer;
@@ -86,15 +87,27 @@ describe("caucus kv", { concurrency: false }, () => {
     assert.equal((await kv(["put", "dashes", "--", "--value"])).code, 0);
     assert.equal((await kv(["get", "dashes"])).out, "--value");
   });
+});
 
+describe("caucus kv list", { concurrency: false }, () => {
   it("lists in pages behind the scenes, and never writes control characters to a table", async () => {
     service.reset();
     for (let index = 0; index < 1_203; index++) {
       service.putBytes(Buffer.from(`k/${String(index).padStart(4, "0")}`), Buffer.from("v"));
     }
-    const all = await kv(["list", "k/", "--limit", "5000", "--keys-only"]);
+    const all = await kv(["list", "k/", "--keys-only"]);
     assert.equal(all.out.split("\n").length, 1_204);
     assert.equal(all.err, "");
+    assert.equal((await kv(["list", "k/"])).out.split("\n").length, 1_205);
+    for (const [prefix, count] of [
+      ["k/", 1_203],
+      ["none/", 0],
+    ] as const) {
+      const { out } = await kv(["list", prefix, "--json"]);
+      const listed = JSON.parse(out);
+      assert.deepEqual([listed.entries.length, listed.more], [count, false]);
+      assert.equal(out, `${JSON.stringify(listed, null, 2)}\n`);
+    }
     const some = await kv(["list", "k/", "--limit", "2", "--keys-only", "--after", "k/0000"]);
     assert.equal(some.out, "k/0001\nk/0002\n");
     assert.match(some.err, /^there are more keys; .* --after "k\/0002", or raise --limit\n$/);
@@ -248,3 +261,15 @@ async function kvText(argv: readonly string[]): Promise<readonly [number, string
   const { code, err, out } = await kv(argv);
   return [code, out, err];
 }
+
+test("caucus lease show prints all keys of a lease", () =>
+  withClient(async (client, endpoint) => {
+    const { id: lease } = await client.leases.grant(60_000);
+    for (let first = 0; first < 1_100; first += 100) {
+      const keys = Array.from({ length: 100 }, (_, n) => `k${first + n}`);
+      const success = keys.map((key) => ({ op: "put", key, value: "", lease }) as const);
+      await client.transaction({ success }).commit();
+    }
+    const { out } = await runCommand(["lease", "show", lease, "--endpoint", endpoint]);
+    assert.equal(new Set(out.match(/^k\d+$/gm)).size, 1_100);
+  }));

@@ -52,7 +52,9 @@ test("a value that is missing or looks like an option replaces nothing", () =>
     }
     assert.match(await run("kv list --after --x"), /^2 .*write --after=VALUE/);
     assert.match(await run("kv put k -5"), /^0 /);
-    assert.match(await run(`kv put k @${CAUCUS_BIN}`), /^0 .*--file stores a file/s);
+    assert.match(await run(`kv put k @${CAUCUS_BIN}`), /^2 .*--file stores the file/s);
+    assert.equal((await client.get("k"))?.value, "-5");
+    for (const text of ["@ann", "@/"]) assert.match(await run(`kv put k ${text}`), /^0 /);
     for (const line of ["web.hcl", "web.JSON --tag a"])
       assert.match(await run(`service register ${line}`), /^2 .*consul services register/);
     assert.match(await run("kv put -h"), /^0 Usage/);

@@ -1,5 +1,6 @@
 /** `caucus auth quota set|list|delete`. */
 
+import { CaucusError } from "@caucus/base";
 import {
   type CliCommand,
   type CommandContext,
@@ -12,7 +13,7 @@ import {
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { QuotaView } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
-import { checkPrefix, LITERAL_PREFIX, refuseWildcard } from "../client/literal.ts";
+import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { limitOption } from "./auth-text.ts";
 
 const PREFIX = {
@@ -73,14 +74,24 @@ const LIST = defineCommand({
 const DELETE = defineChange({
   name: "auth quota delete",
   summary: "removes a quota",
-  about: ["Leaves the keys in place, and prints the remaining quotas."],
+  about: [
+    "Leaves the keys in place, and prints the remaining quotas. Exits with 8 if PREFIX has none.",
+  ],
   positionals: [PREFIX],
-  schema: { literal: LITERAL_PREFIX, ...CLIENT_SCHEMA },
+  schema: CLIENT_SCHEMA,
   async run(flags, context, [prefix = ""]) {
     const { auth } = clientOf(flags);
-    if (!(await auth.listQuotas()).some((quota) => quota.prefix === prefix))
-      refuseWildcard(prefix, flags);
-    return printQuotas(context, flags, await auth.setQuota(prefix, {}));
+    const before = await auth.listQuotas().catch((thrown: unknown) => {
+      // A user may be allowed to change what it can't list.
+      if (CaucusError.from(thrown).code !== "permission_denied") throw thrown;
+    });
+    const after = await auth.setQuota(prefix, {});
+    if (before?.every((quota) => quota.prefix !== prefix))
+      throw new ExitError(
+        "notFound",
+        `no quota has the prefix ${JSON.stringify(prefix)}; caucus auth quota list shows them`,
+      );
+    return printQuotas(context, flags, after);
   },
 });
 

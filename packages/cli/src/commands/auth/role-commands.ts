@@ -8,7 +8,6 @@ import {
   optionName,
   print,
   tableText,
-  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { GrantView, RoleContent } from "@caucus/client";
@@ -39,9 +38,20 @@ const SET = defineChange({
     streams: limitOption("Watches and waits for locks of each user, on each node."),
     leases: limitOption("For each user, in the whole cluster."),
     sessions: limitOption("For each user, in the whole cluster."),
+    literal: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Accepts a KEY that ends with /, as one key and not as a prefix.",
+    },
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [name = "", ...permissions]) {
+    const folder = permissions.find((each) => /=.*\/$/.test(each));
+    if (folder !== undefined && !flags.literal)
+      throw new ExitError(
+        "usage",
+        `${folder} covers only the one key of that name; for a prefix, write '${folder}*', and for that key, add --literal`,
+      );
     const { leases, requestsPerSecond, sessions, streams, writeBytesPerSecond } = flags;
     // The node checks the words, and says which it knows.
     const receipt = await clientOf(flags).auth.setRole(name, {
@@ -50,8 +60,6 @@ const SET = defineChange({
       limits: { requestsPerSecond, writeBytesPerSecond, streams, leases, sessions },
     } as RoleContent);
     print(context, flags, receipt, `role ${name} is set`);
-    for (const text of permissions.filter((each) => /=.*\/$/.test(each)))
-      warn(context, `${text} covers only the one key of that name; for a prefix, write '${text}*'`);
     return "ok";
   },
 });

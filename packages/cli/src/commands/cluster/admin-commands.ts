@@ -13,7 +13,6 @@ import {
   defineCommandGroup,
   forDemos,
   jsonText,
-  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client, ClusterView, MembershipReceipt } from "@caucus/client";
@@ -155,19 +154,27 @@ const REMOVE: CliCommand = defineChange({
   summary: "removes a voter or learner from the cluster",
   about: [
     "Removes a member, even the leader. The node keeps its data and runs until you stop it, reporting in /readyz and in its log that it was removed. Automatic membership does not add it again, but caucus cluster add does.",
-    "If a learner with the same id stands by to replace a voter, only the voter is removed. Then promote the learner, or remove it too.",
+    "If a learner with the same id stands by to replace a voter, both are removed.",
   ],
   positionals: [ID],
-  schema: VOTER_SCHEMA,
+  schema: {
+    keepReplacement: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Keeps a learner with the same id, which you can then promote.",
+    },
+    ...VOTER_SCHEMA,
+  },
   async run(flags, context, [text]) {
     const id = idOf(text);
-    const receipt = await clientOf(flags).removeMember(id, { force: flags.force });
-    printChange(flags, context, `node ${id} is removed`, receipt);
-    if ([...receipt.learners, ...receipt.voters].includes(id))
-      warn(
-        context,
-        `another member with the id ${id} stays, and goes on receiving all data; it stood by to replace this one. Run the command again to remove it too, or promote it`,
-      );
+    const client = clientOf(flags);
+    const remove = (): Promise<MembershipReceipt> =>
+      client.removeMember(id, { force: flags.force });
+    let receipt = await remove();
+    const hasId = (): boolean => [...receipt.learners, ...receipt.voters].includes(id);
+    if (hasId() && !flags.keepReplacement) receipt = await remove();
+    const said = hasId() ? `the old node ${id} is removed` : `node ${id} is removed`;
+    printChange(flags, context, said, receipt);
     return "ok";
   },
 });

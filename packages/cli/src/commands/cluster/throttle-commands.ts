@@ -6,6 +6,7 @@ import {
   type CommandContext,
   defineCommand,
   defineCommandGroup,
+  ExitError,
   print,
   tableText,
 } from "@caucus/cli-base/internal";
@@ -66,11 +67,21 @@ const LIST = defineCommand({
 const DELETE = defineChange({
   name: "throttle delete",
   summary: "removes the throttle of a caller",
-  about: ["Prints the remaining throttles."],
+  about: ["Prints the remaining throttles. Exits with 8 if CALLER has none."],
   positionals: [CALLER],
   schema: CLIENT_SCHEMA,
-  run: async (flags, context, [caller = ""]) =>
-    printThrottles(context, flags, await clientOf(flags).setThrottle(caller, 0)),
+  async run(flags, context, [caller = ""]) {
+    const client = clientOf(flags);
+    const before = await client.listThrottles();
+    const after = await client.setThrottle(caller, 0);
+    // The node decides which spellings name the same caller.
+    if (before.every((old) => after.some((left) => left.caller === old.caller)))
+      throw new ExitError(
+        "notFound",
+        `${JSON.stringify(caller)} has no throttle; caucus throttle list shows them`,
+      );
+    return printThrottles(context, flags, after);
+  },
 });
 
 export const THROTTLE_COMMAND: CliCommand = defineCommandGroup({

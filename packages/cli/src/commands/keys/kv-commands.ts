@@ -72,10 +72,10 @@ const LIST_SCHEMA = {
   limit: {
     type: "integer",
     min: 1,
-    max: 1_000_000,
+    max: 1_000_000_000,
     unit: "keys",
     settableBy: "flag",
-    default: 1_000,
+    defaultText: "all",
     doc: "The maximum number of keys to list.",
   },
   after: {
@@ -114,49 +114,52 @@ const LIST: CliCommand = defineCommand({
       revision: at,
       ...(flags.local && { consistency: "local" }),
     });
-    const { entries, more, revision } = await listAll(client, prefix, at, flags);
-    if (flags.json) {
-      const all = flags.keysOnly ? entries.map(({ key }) => key) : entries.map(apiJson);
-      context.stdout.write(jsonText({ entries: all, more, revision }));
-      return "ok";
+    const { stderr, stdout } = context;
+    let isFirst = true;
+    for await (const page of pagesOf(client, prefix, at, flags)) {
+      const text = flags.json
+        ? jsonPart(page, isFirst, flags)
+        : linesOf(page.entries, isFirst, flags, stdout.isTTY === true);
+      isFirst = false;
+      // The reader may have gone, as head does.
+      if (await new Promise((resolve) => stdout.write(text, resolve))) break;
+      if (page.isLast && page.more && !flags.json)
+        stderr.write(`there are more keys; continue with ${goOn(page.entries)}\n`);
     }
-    if (flags.keysOnly) {
-      const show = context.stdout.isTTY === true ? printable : String;
-      for (const { key } of entries) context.stdout.write(`${show(key)}\n`);
-    } else context.stdout.write(`${entriesText(entries)}\n`);
-    if (more) context.stderr.write(`there are more keys; continue with ${goOn(entries)}\n`);
     return "ok";
   },
 });
 
-interface Listed {
+interface Page {
   readonly entries: readonly ListEntry[];
   readonly more: boolean;
   readonly revision: number | undefined;
+  readonly isLast: boolean;
 }
 
-/** The maximum number of records per request. */
-const PAGE_RECORDS = 500;
+/** The maximum number of records per request. Only one page is in memory at a time. */
+const PAGE_RECORDS = 1_000;
 
-async function listAll(
+async function* pagesOf(
   client: Client,
   prefix: string,
   at: number | undefined,
   flags: ListFlags,
-): Promise<Listed> {
-  const entries: ListEntry[] = [];
+): AsyncGenerator<Page> {
+  let left = flags.limit ?? Number.POSITIVE_INFINITY;
   let [{ after }, revision] = [flags, at];
   let afterEncoding: ListEntry["keyEncoding"];
   for (;;) {
-    const limit = Math.min(PAGE_RECORDS, flags.limit - entries.length);
     const page = await client.list(prefix, {
-      limit,
+      limit: Math.min(PAGE_RECORDS, left),
       revision,
       ...(after === undefined ? {} : { after, afterEncoding }),
       ...(flags.local ? { consistency: "local" } : {}),
     });
-    entries.push(...page.entries);
-    if (!page.more || entries.length >= flags.limit) return { ...page, entries };
+    left -= page.entries.length;
+    const isLast = !page.more || left <= 0;
+    yield { ...page, isLast };
+    if (isLast) return;
     // All pages show the same moment.
     revision = page.revision;
     const last = page.entries.at(-1);
@@ -170,14 +173,31 @@ function goOn(entries: readonly ListEntry[]): string {
   return `--after ${JSON.stringify(last?.key)}, or raise --limit`;
 }
 
-function entriesText(entries: readonly ListEntry[]): string {
+/** The parts of all pages make one document. */
+function jsonPart(page: Page, isFirst: boolean, { keysOnly }: ListFlags): string {
+  const { more, revision } = page;
+  const entries = page.entries.map((entry) => (keysOnly ? entry.key : apiJson(entry)));
+  const whole = jsonText({ entries, more, revision });
+  const start = isFirst ? 0 : whole.indexOf("[") + 1;
+  const part = whole.slice(start, page.isLast ? undefined : whole.lastIndexOf("\n  ]"));
+  return isFirst || entries.length === 0 ? part : `,${part}`;
+}
+
+function linesOf(
+  entries: readonly ListEntry[],
+  isFirst: boolean,
+  { keysOnly }: ListFlags,
+  isTerminal: boolean,
+): string {
+  if (keysOnly) return entries.map(({ key }) => `${isTerminal ? printable(key) : key}\n`).join("");
   const rows = entries.map(({ key, modRevision, version, ...stored }) => [
     key,
     shownValue(stored),
     String(version),
     String(modRevision),
   ]);
-  return tableText([["KEY", "VALUE", "VERSION", "REVISION"], ...rows]);
+  const table = `${tableText([["KEY", "VALUE", "VERSION", "REVISION"], ...rows])}\n`;
+  return isFirst ? table : table.slice(table.indexOf("\n") + 1);
 }
 
 export const KV_COMMAND: CliCommand = defineCommandGroup({

@@ -1,12 +1,11 @@
 /** The commands of `caucus kv` that change keys. */
 
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import type { WriteBody } from "@caucus/api";
 import { CaucusError, decodeText, printable } from "@caucus/base";
 import {
   type AnySchema,
   type CliCommand,
-  type CommandContext,
   defineCommand,
   ExitError,
   type ExitName,
@@ -14,7 +13,6 @@ import {
   jsonText,
   print,
   shownValue,
-  warn,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type {
@@ -116,7 +114,7 @@ export const PUT: CliCommand = defineCommand({
   otherWords: ["set", "write"],
   summary: "sets a key",
   about: [
-    "Sets a key, and returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1.5 MiB. If you may read the key, it keeps its Consul flags, except with --ttl.",
+    "Sets a key, and returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1.5 MiB. If you may read the key, it keeps its Consul flags, so --ttl refuses a key that has some.",
   ],
   positionals: [
     KEY,
@@ -128,19 +126,23 @@ export const PUT: CliCommand = defineCommand({
   ],
   schema: PUT_SCHEMA,
   async run(flags, context, [key = "", value]): Promise<ExitName> {
-    const write = writerOf(flags, context);
+    // That is how consul kv put and curl name a file.
+    const path = value?.startsWith("@") ? value.slice(1) : "";
+    if (existsSync(path) && !statSync(path).isDirectory())
+      throw new ExitError(
+        "usage",
+        "VALUE is an @ and the name of a file; --file stores the file, and standard input takes any text",
+      );
+    const write = writerOf(flags);
     const receipt = await write(key, await givenValue("VALUE", flags.file, value, context.stdin));
     print(context, flags, { key, ...receipt }, `revision ${receipt.revision}`);
-    // That is how consul kv put and curl name a file.
-    if (value?.startsWith("@") && value.length > 1 && existsSync(value.slice(1)))
-      warn(context, "the value is this text, with its @; --file stores a file");
     return "ok";
   },
 });
 
 type Write = (key: string, value: string | Uint8Array) => Promise<WriteReceipt>;
 
-function writerOf(flags: PutFlags, context: CommandContext): Write {
+function writerOf(flags: PutFlags): Write {
   const { lease, ttl } = flags;
   const options = writeOptions(flags);
   if (lease !== undefined && ttl !== undefined)
@@ -154,15 +156,11 @@ function writerOf(flags: PutFlags, context: CommandContext): Write {
         : withLease("--lease", lease, (id) => client.write(key, value, { ...more, lease: id }));
     const kept = await consulFlagsOf(client, key);
     if (kept === undefined) return write(options);
-    try {
-      if (ttlMs === undefined) return await write({ ...options, flags: kept });
-    } catch (thrown) {
-      // A member of 0.4.0 refuses the field. Any other invalid argument is refused again below.
-      if (CaucusError.from(thrown).code !== "invalid_argument") throw thrown;
-    }
-    const receipt = await write(options);
-    warn(context, `the key had Consul's flags ${kept}, and now has 0`);
-    return receipt;
+    if (ttlMs === undefined) return write({ ...options, flags: kept });
+    throw new ExitError(
+      "usage",
+      `the key has Consul's flags ${kept}, which --ttl can't keep; use --lease, or delete the key first`,
+    );
   };
 }
 

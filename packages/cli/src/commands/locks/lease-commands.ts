@@ -9,6 +9,7 @@ import {
   tableText,
 } from "@caucus/cli-base/internal";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+import type { Client } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { aborted, untilStopped } from "../client/until-stopped.ts";
 import { leaseArgument, mayBeHexadecimal, ttlArgument, withLease } from "./lease-arguments.ts";
@@ -105,7 +106,7 @@ const SHOW = defineCommand({
   name: "lease show",
   otherWords: ["timetolive"],
   summary: "shows how long a lease still lives, and its keys",
-  about: ["Prints the first 1,000 keys. Exits with 8 if the lease does not exist."],
+  about: ["Exits with 8 if the lease does not exist."],
   positionals: [ID],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [text = ""]) {
@@ -118,10 +119,27 @@ const SHOW = defineCommand({
     });
     if (lease.id !== text) context.stderr.write(`caucus: the id of this lease is ${lease.id}\n`);
     const head = `${lease.remainingMs} of ${lease.ttlMs} ms left, keys: ${lease.keyCount}`;
-    print(context, flags, lease, [head, ...lease.keys.map(printable)].join("\n"));
+    const all = await withAllKeys(leases, lease);
+    print(context, flags, all, [head, ...all.keys.map(printable)].join("\n"));
     return "ok";
   },
 });
+
+type LeaseShown = Awaited<ReturnType<Client["leases"]["show"]>>;
+
+/** If any page has its keys in base64, all get that encoding. */
+async function withAllKeys(leases: Client["leases"], first: LeaseShown): Promise<LeaseShown> {
+  const pages = [first];
+  for (let page = first; page.more && page.keys.length > 0; pages.push(page)) {
+    const { keyEncoding: afterEncoding } = page;
+    page = await leases.show(first.id, { ...PAGE, after: page.keys.at(-1), afterEncoding });
+  }
+  const keyEncoding = pages.some((page) => page.keyEncoding === "base64") ? "base64" : "utf-8";
+  const keys = pages.flatMap((page) =>
+    page.keys.map((key) => Buffer.from(key, page.keyEncoding).toString(keyEncoding)),
+  );
+  return { ...first, keys, keyEncoding, more: pages.at(-1)?.more === true };
+}
 
 export const LEASE_COMMAND: CliCommand = defineCommandGroup({
   name: "lease",
