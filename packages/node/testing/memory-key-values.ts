@@ -261,6 +261,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
       barrier: { pass: (_options, _trace, _deadlineMs, done) => done() },
       longReads: new LongReads({ ...base, require: () => member }),
       deletionWaits: new DeletionWaits(base),
+      openLists: new Map(),
       knowsLeader: () => true,
       sessionWaits: new SessionWaits(base),
       openView: () => this.#views.open(),

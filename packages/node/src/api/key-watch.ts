@@ -93,3 +93,16 @@ export interface KeyWatch {
   awaitsDeletion?(): boolean;
   close(): void;
 }
+
+/** The same watch, for a wrapper that has more to do when it is closed. */
+export function closedBy(watch: KeyWatch, close: () => void): KeyWatch {
+  return {
+    get position() {
+      return watch.position;
+    },
+    resume: () => watch.resume(),
+    mark: () => watch.mark(),
+    awaitsDeletion: () => watch.awaitsDeletion?.() === true,
+    close,
+  };
+}

@@ -43,6 +43,7 @@ export function memberPartsOf(
     barrier: new ReadBarrier({ ...node, require: active }),
     longReads: new LongReads({ ...node, require: active }),
     deletionWaits: new DeletionWaits(node),
+    openLists: new Map(),
     knowsLeader: () => active().routing.route.kind !== "none",
     sessionWaits: new SessionWaits(node),
     isHistoryTooLarge: () => node.lifecycle.active?.disk.isHistoryTooLarge === true,

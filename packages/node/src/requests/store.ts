@@ -26,13 +26,14 @@ import {
   toHave,
 } from "@caucus/kv";
 import { covers, stateBefore } from "@caucus/kv/internal";
-import type {
-  KeyWatch,
-  PartialWatch,
-  SinkState,
-  WatchMessage,
-  WatchRequest,
-  WatchSink,
+import {
+  closedBy,
+  type KeyWatch,
+  type PartialWatch,
+  type SinkState,
+  type WatchMessage,
+  type WatchRequest,
+  type WatchSink,
 } from "../api/key-watch.ts";
 import type {
   HistoryReading,
@@ -62,13 +63,14 @@ import type { ReadTask } from "../runtime/readers.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { answerBytes, isServedAsRead, readResult, transactResult } from "./commands.ts";
 import { type ConsulReadsParts, StoreConsulReads } from "./consul-reads.ts";
+import { OldValues, type OldValuesParts } from "./old-values.ts";
 import { ALL_KEYS, type Read, read } from "./read-path.ts";
 import { deadlineOf } from "./request-deadline.ts";
 import { expectedResultBytes } from "./result-size.ts";
 import { type WriterParts, writerOf } from "./write-path.ts";
 
 /** What the stores of all clients share. */
-export interface StoreParts extends Omit<ConsulReadsParts, "require">, WriterParts {
+export interface StoreParts extends Omit<ConsulReadsParts, "require">, OldValuesParts, WriterParts {
   readonly openView: () => ListView;
   readonly watch: KeyValues["watch"];
   /** Resolves with the lease's time to live in ms; 0 if it does not exist. */
@@ -82,10 +84,12 @@ export class Store implements KeyValues, Leases {
   readonly write: KeyValues["write"];
   readonly #parts: StoreParts;
   readonly #authorizer: Authorizer | undefined;
+  readonly #oldValues: OldValues | undefined;
 
   /** @internal */
   constructor(parts: StoreParts, authorizer?: Authorizer) {
-    this.write = writerOf(parts, authorizer);
+    this.#oldValues = OldValues.of(parts, authorizer);
+    this.write = writerOf(parts, authorizer, this.#oldValues);
     this.#parts = parts;
     this.#authorizer = authorizer;
   }
@@ -101,6 +105,7 @@ export class Store implements KeyValues, Leases {
     return this.#read(options, {
       required: this.#authorizer ? requiredPermissions(command) : [],
       workClass: "long",
+      validate: () => this.#oldValues?.checkCommand(command),
       bytes: () => expectedResultBytes(state, command),
       hasPast: true,
       query(_context, deadlineMs, isBefore) {
@@ -126,8 +131,9 @@ export class Store implements KeyValues, Leases {
       workClass: "ordinary",
       validate: () => checkKey(key),
       hasPast: true,
-      query(_context, _deadlineMs, isBefore) {
+      query: (_context, _deadlineMs, isBefore) => {
         const reading = readKey(isBefore ? stateBefore(state) : state, key, options.revision);
+        if (options.revision !== undefined) this.#oldValues?.checkKey(key, reading);
         slices.owe(reading.record?.value.length ?? 0);
         return reading;
       },
@@ -151,7 +157,9 @@ export class Store implements KeyValues, Leases {
       hasPast: true,
       query: (context, _deadlineMs, isBefore) => {
         const check = (): void => this.#checkWanted(context);
-        const page = (isBefore ? readPageBefore : readPage)(parts, range, limit, options, check);
+        const find = (): KeyListing | Promise<KeyListing> =>
+          (isBefore ? readPageBefore : readPage)(parts, range, limit, options, check);
+        const page = this.#oldValues?.list(range, options, check, find) ?? find();
         if ((options.count ?? options.counts) === undefined) return page;
         return Promise.resolve(page).then((found) => counted(found, context));
       },
@@ -224,7 +232,10 @@ export class Store implements KeyValues, Leases {
   watch(request: WatchRequest, sink: WatchSink): KeyWatch {
     const authorizer = this.#authorizer;
     const open = this.#parts.watch;
-    return authorizer ? authorizedWatch(open, authorizer, request, sink) : open(request, sink);
+    if (authorizer === undefined) return open(request, sink);
+    const authorized = (told: WatchSink): KeyWatch =>
+      authorizedWatch(open, authorizer, request, told);
+    return this.#oldValues?.watch(authorized, sink) ?? authorized(sink);
   }
 
   async renewLease(lease: bigint, options: LeaseOptions = {}): Promise<LeaseRenewal> {
@@ -354,16 +365,8 @@ function authorizedWatch(
     throw thrown;
   }
   authorizer.used?.({ demands: required, isWrite: false });
-  return {
-    get position() {
-      return watch.position;
-    },
-    resume: () => watch.resume(),
-    mark: () => watch.mark(),
-    awaitsDeletion: () => watch.awaitsDeletion?.() === true,
-    close() {
-      hold.release();
-      watch.close();
-    },
-  };
+  return closedBy(watch, () => {
+    hold.release();
+    watch.close();
+  });
 }

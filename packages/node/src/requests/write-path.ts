@@ -15,6 +15,7 @@ import type { NodeContext } from "../runtime/node-context.ts";
 import { type Authorizer, checkAnewBy } from "./authorizer.ts";
 import { checkedCommand, overheadBytes } from "./commands.ts";
 import { concludeDeferred, type DeferredWriteParts, slicingOf } from "./deferred-writes.ts";
+import type { OldValues } from "./old-values.ts";
 import { byDeadline, deadlineOf, resultDeadlineOf } from "./request-deadline.ts";
 import { expectedResultBytes } from "./result-size.ts";
 import type { WriteOutcome } from "./write-reply.ts";
@@ -40,7 +41,11 @@ const REFUSED_IN_APPLY: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** Returns the function that makes the writes of one client. */
-export function writerOf(parts: WriterParts, authorizer?: Authorizer): KeyValues["write"] {
+export function writerOf(
+  parts: WriterParts,
+  authorizer?: Authorizer,
+  oldValues?: OldValues,
+): KeyValues["write"] {
   return async (command, options = {}) => {
     const { clock, deadlines, stalls, state } = parts;
     const { forward = true, session, timeoutMs } = options;
@@ -52,6 +57,7 @@ export function writerOf(parts: WriterParts, authorizer?: Authorizer): KeyValues
     const required = authorizer ? requiredPermissions(checked, session) : [];
     if (authorizer?.denial(required) !== undefined)
       await checkAnewBy(deadlines, deadlineMs, authorizer, required);
+    oldValues?.checkCommand(checked);
     const data = encodeCommand(checked, session);
     authorizer?.countWrite(() => data.length - overheadBytes(options));
 
