@@ -33,7 +33,7 @@ const REMIND_MS = 3_600_000;
 type DirectoryFlags = Partial<Pick<NodeFlags, "dataDir" | "id" | "storage">>;
 
 export interface SecurityStart {
-  readonly flags: SecurityFlags & DirectoryFlags;
+  readonly flags: SecurityFlags & DirectoryFlags & Partial<Pick<NodeFlags, "httpHosts">>;
   readonly environment: Environment;
   readonly addresses: Addresses;
   /** The names under which clients reach the node. */
@@ -66,6 +66,7 @@ export async function startSecurity(start: SecurityStart): Promise<Protection> {
     throw invalid(
       "--client-cert-auth can't be given with --security-mode mixed, which keeps nobody out",
     );
+  const { publicApi, publicEtcd } = start.addresses;
   const security = await NodeSecurity.create({
     ring,
     ...(await files.load()),
@@ -73,6 +74,10 @@ export async function startSecurity(start: SecurityStart): Promise<Protection> {
     requiresCertificate: flags.clientCertAuth,
     mode,
     hosts,
+    served: {
+      own: [publicApi, publicEtcd].flatMap((address) => parseAddress(address ?? "")?.host ?? []),
+      aliases: flags.httpHosts ?? [],
+    },
     logger,
   });
   if (!security.hasCertificate && flags.clientCertAuth)

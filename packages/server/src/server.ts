@@ -84,9 +84,11 @@ export class Server {
     );
     this.metrics = new Exporter(this.config, this.refusals, this.budgets);
     this.admission = new Admission(this);
-    const { auditor, refusals } = this;
+    const { auditor, mistakes, refusals } = this;
     this.#authenticator =
-      security && access && new Authenticator({ access, auditor, jwt, refusals, security });
+      security &&
+      access &&
+      new Authenticator({ access, auditor, jwt, mistakes, refusals, security });
     this.passwords = security && access && new Passwords({ access, auditor, refusals, security });
     // Each open stream listens to it.
     setMaxListeners(0, this.stopping);

@@ -1,13 +1,15 @@
 /** What a certificate from the CAs for clients must pass after TLS has verified it. */
-import { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
-import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
-import { isValidAt, parseCertificates } from "../certificates/own-certificates.ts";
+import type { X509Certificate } from "node:crypto";
+import type { TLSSocket } from "node:tls";
+import {
+  certificatesOf,
+  isValidAt,
+  isValidFor,
+  parseCertificates,
+} from "../certificates/own-certificates.ts";
 import { isListOf, serialOf } from "../certificates/revocation-list.ts";
 import type { SecurityMaterial } from "./security-material.ts";
 import { refused, type TlsIdentity } from "./tls-identity.ts";
-
-const CHAIN_LENGTH_MAX = 10;
 
 interface Link {
   readonly certificate: X509Certificate;
@@ -110,16 +112,4 @@ function comparableName(name: string = ""): string {
     .map((part) => part.replace(/\\0[9a-d]|[\s\\]/g, ""))
     .sort()
     .join();
-}
-
-function certificatesOf(socket: TLSSocket): X509Certificate[] {
-  const found = new Set<DetailedPeerCertificate>([socket.getPeerCertificate(true)]);
-  for (const { issuerCertificate } of found)
-    if (issuerCertificate && found.size < CHAIN_LENGTH_MAX) found.add(issuerCertificate);
-  return [...found].map(({ raw }) => new X509Certificate(raw));
-}
-
-function isValidFor(certificate: X509Certificate, name: string): boolean {
-  if (isIP(name) !== 0) return certificate.checkIP(name) !== undefined;
-  return certificate.checkHost(name, { subject: "never", partialWildcards: false }) !== undefined;
 }

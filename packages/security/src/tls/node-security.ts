@@ -7,7 +7,7 @@ import type { Duplex } from "node:stream";
 import { connect, type TLSSocket } from "node:tls";
 import { CaucusError, isLoopback, type Logger, silentLogger } from "@caucus/base";
 import { DAY_MS } from "../certificates/authority.ts";
-import { pemBlocks } from "../certificates/own-certificates.ts";
+import { pemBlocks, type ServedHosts } from "../certificates/own-certificates.ts";
 import type { SecretRing } from "../secrets/secret-ring.ts";
 import { RefusedPeers } from "./refused-peers.ts";
 import type { SecurityMaterial, SecurityMode } from "./security-material.ts";
@@ -33,6 +33,8 @@ export interface NodeSecurityOptions extends SecurityMaterial {
   readonly mode?: SecurityMode;
   /** Names and IP addresses for the derived certificate, besides those of loopback. */
   readonly hosts?: readonly string[];
+  /** @internal What the operator's server certificate must be valid for. Default nothing. */
+  readonly served?: ServedHosts;
   readonly logger?: Logger;
   /** The wall clock. Default `Date.now`. */
   readonly nowMs?: () => number;
@@ -70,9 +72,10 @@ export class NodeSecurity {
       logger = silentLogger,
       mode = "required",
       nowMs = () => Date.now(),
+      served = { own: [], aliases: [] },
       ...material
     } = options;
-    const subject = { hosts, memberKey: undefined };
+    const subject = { hosts, served, memberKey: undefined };
     const contexts = await createTlsContexts(material, subject, nowMs());
     return new NodeSecurity(mode, subject, contexts, logger, nowMs);
   }
@@ -176,6 +179,7 @@ export class NodeSecurity {
       const contexts = await createTlsContexts(material, this.#subject, this.#nowMs());
       this.#acceptor.use(contexts);
       this.#contexts = contexts;
+      if (parts.server !== undefined) for (const flaw of contexts.flaws) this.#logger.warn(flaw);
       if (parts.ring !== undefined || parts.peer !== undefined) this.#changed();
     });
     this.#updating = updated.catch(() => {});
@@ -274,6 +278,7 @@ export class NodeSecurity {
         ([use, { endMs }]) =>
           `the ${use} certificate ${endMs < nowMs ? "expired" : "expires"} at ${new Date(endMs).toISOString()}`,
       ),
+      ...this.#contexts.flaws,
       ...this.#reloadProblems.values(),
       ...this.refusedPeers.warnings(),
     ];

@@ -9,7 +9,12 @@ import {
   issueCertificate,
   MEMBER_URI,
 } from "../certificates/authority.ts";
-import { endOf, parseCertificates } from "../certificates/own-certificates.ts";
+import {
+  endOf,
+  parseCertificates,
+  type ServedHosts,
+  whyClientsRefuse,
+} from "../certificates/own-certificates.ts";
 import { nextAnchorChangeMs, withTrustAnchors } from "../certificates/trust-anchors.ts";
 import type { SecurityMaterial } from "./security-material.ts";
 
@@ -30,6 +35,8 @@ export interface TlsContexts {
   readonly byName: ReadonlyMap<string, SecureContext>;
   /** For both ends of connections between members. */
   readonly peer: SecureContext;
+  /** Why clients would refuse the operator's server certificate, as sentences. */
+  readonly flaws: readonly string[];
   /** For each use, the certificate that expires first. */
   readonly ends: ReadonlyMap<string, Validity>;
 }
@@ -43,6 +50,7 @@ interface Validity {
 export interface CertificateSubject {
   /** Host names and IP addresses at which clients reach the node. */
   readonly hosts: readonly string[];
+  readonly served: ServedHosts;
   /** Undefined for a node without Raft. */
   readonly memberKey: string | undefined;
 }
@@ -90,7 +98,20 @@ export async function createTlsContexts(
   const staleAtMs = Math.min(
     ...[clientCa ?? "", forPeers.ca].map((pem) => nextAnchorChangeMs(pem, nowMs)),
   );
-  return { material, issuedAtMs: nowMs, staleAtMs, authorities, serverOptions, byName, peer, ends };
+  const flaws = (material.server ? whyClientsRefuse(material.server.cert, subject.served) : []).map(
+    (why) => `the certificate in --tls-cert-file ${why}`,
+  );
+  return {
+    material,
+    issuedAtMs: nowMs,
+    staleAtMs,
+    authorities,
+    serverOptions,
+    byName,
+    peer,
+    flaws,
+    ends,
+  };
 }
 
 /** Undefined with an agent secret, which can't issue certificates. */

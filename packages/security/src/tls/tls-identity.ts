@@ -3,13 +3,14 @@ import { X509Certificate } from "node:crypto";
 import type { PeerCertificate, TLSSocket } from "node:tls";
 import { printable } from "@caucus/base";
 import { MEMBER_URI, ROOT_URI } from "../certificates/authority.ts";
-import { endOf, namesIn } from "../certificates/own-certificates.ts";
+import { certificatesOf, endOf, namesIn } from "../certificates/own-certificates.ts";
+import { weaknessesOf } from "../certificates/weaknesses.ts";
 import { formatKeyId } from "../secrets/secret.ts";
 import type { SecurityMaterial } from "./security-material.ts";
 
 export const REFUSAL_REASONS = [
   "anonymous", // no certificate
-  "chain", // not issued by a CA that this node trusts
+  "chain", // not issued by a CA that this node trusts, or too weak
   "expired",
   "future",
   "usage", // made for servers only, or for clients only
@@ -59,8 +60,7 @@ export function identify(
   const bytes = shown?.raw;
   if (bytes === undefined) return NOBODY;
   const certificate = new X509Certificate(bytes);
-  if (!socket.authorized)
-    return unverified(certificate, String(socket.authorizationError), material, isBetweenPeers);
+  if (!socket.authorized) return unverified(socket, certificate, material, isBetweenPeers);
   const { peer, ring } = material;
   const expiresAtMs = endOf(certificate);
   const uris = namesIn(certificate, "URI");
@@ -100,20 +100,29 @@ export function whyNotMember(identity: TlsIdentity, key?: string): TlsRefusal | 
 }
 
 function unverified(
+  socket: TLSSocket,
   certificate: X509Certificate,
-  code: string,
   { clientCa, peer, ring }: SecurityMaterial,
   isBetweenPeers: boolean,
 ): TlsIdentity {
   const { validFrom, validTo } = certificate;
   const validity = `valid from ${validFrom} to ${validTo}, and this node's clock says ${new Date().toISOString()}`;
-  switch (code) {
+  switch (String(socket.authorizationError)) {
     case "CERT_HAS_EXPIRED":
       return refused("expired", certificate, `or its CA has expired: it is ${validity}`);
     case "CERT_NOT_YET_VALID":
       return refused("future", certificate, `or its CA is not valid yet: it is ${validity}`);
     case "INVALID_PURPOSE":
-      return refused("usage", certificate, "is not made for this end of a connection");
+      return refused(
+        "usage",
+        certificate,
+        "is not made for this end of a connection, or its issuer is not made to issue it; see their key usages",
+      );
+    case "INVALID_CA":
+    case "PATH_LENGTH_EXCEEDED":
+      return refused("chain", certificate, "is from a CA whose basic constraints don't allow that");
+    case "UNSPECIFIED":
+      return refused("chain", certificate, whyUnspecified(socket));
     default: {
       const issuer = quoted(commonName(certificate.issuer));
       const own = ring.map(({ keyId }) => formatKeyId(keyId)).join(" and ");
@@ -131,6 +140,17 @@ function unverified(
       );
     }
   }
+}
+
+/** T42: the CA may well be trusted, so it must not be blamed. */
+function whyUnspecified(socket: TLSSocket): string {
+  try {
+    const why = weaknessesOf(certificatesOf(socket)).join(", and ");
+    if (why !== "") return why;
+  } catch {
+    // The other end may have sent a key that can't be read.
+  }
+  return 'breaks a rule of TLS, such as a name constraint or a critical extension; "openssl verify -auth_level 2" says which';
 }
 
 export function refused(

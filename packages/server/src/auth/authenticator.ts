@@ -19,6 +19,7 @@ import type { Auditor } from "../audit/auditor.ts";
 import type { Arrival, Call } from "../limits/call.ts";
 import { clientNetwork } from "../limits/client-network.ts";
 import type { AccessRefusals } from "./access-refusals.ts";
+import type { ClientMistakes } from "./client-mistakes.ts";
 import { type BadCredential, credentialOf } from "./credentials.ts";
 
 /**
@@ -35,6 +36,7 @@ export interface AuthenticatorParts {
   readonly security: Pick<NodeSecurity, "mode"> & Partial<Pick<NodeSecurity, "ring">>;
   readonly jwt: JwtVerifier | undefined;
   readonly refusals: AccessRefusals;
+  readonly mistakes: Pick<ClientMistakes, "note">;
   readonly auditor: Auditor | undefined;
 }
 
@@ -140,6 +142,8 @@ export class Authenticator {
         outcome: "not_applied",
       });
     }
+    if (failure === "certificate" && hint !== undefined)
+      this.#parts.mistakes.note(call.arrival.socket, { of: failure, why: hint, listed: "nothing" });
     if (!this.#mayFail(call, 1)) throw this.#throttled(call, hint);
     return commandError({ ...INVALID_CREDENTIAL, message: hint ?? INVALID_CREDENTIAL.message });
   }

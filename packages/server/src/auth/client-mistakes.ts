@@ -11,7 +11,11 @@ const TEXT_LENGTH_MAX = 400;
 const QUOTED = /"(?:[^"\\]|\\.)*"/g;
 
 /** `caucus doctor` chooses its advice by these words. */
-const ACTIONS = { host: "a host name", registration: "a registration" } as const;
+const ACTIONS = {
+  host: "a host name",
+  registration: "a registration",
+  certificate: "a certificate",
+} as const;
 
 interface Mistake {
   readonly of: keyof typeof ACTIONS;
@@ -22,7 +26,7 @@ interface Mistake {
   readonly listed?: "all" | "unquoted" | "nothing";
 }
 
-/** H251: refused host names and registrations. Many clients swallow these errors, so the node tells its operator. */
+/** H251: refused host names, registrations and certificates. Many clients swallow these errors, so the node tells its operator. */
 export class ClientMistakes {
   readonly #refusals: Pick<AccessRefusals, "clients">;
   readonly #logger: Logger;

@@ -3,7 +3,7 @@
 import { accessOptions, askNode, type ClientFlags } from "@caucus/cli-base/internal/client";
 import { createClient } from "@caucus/client";
 import { type Finding, findingsOf, ok, problem, type Verdict, warning } from "./finding.ts";
-import { checkClients, judgeConsulFiles } from "./node-checks.ts";
+import { checkClients, judgeConsulFiles, judgeOwnCertificate } from "./node-checks.ts";
 import { refusalsAt, Scrape } from "./survey.ts";
 import { checkTables } from "./table-checks.ts";
 
@@ -65,7 +65,7 @@ async function checkAgent(flags: ClientFlags, endpoint: string): Promise<Verdict
     ok("ready"),
     ...warnings
       .filter((text) => tables.length === 0 || !text.startsWith("the gossip table is"))
-      .map((text) => judgeConsulFiles(text) ?? warning(text, ADVICE)),
+      .map((text) => judgeConsulFiles(text) ?? judgeOwnCertificate(text) ?? warning(text, ADVICE)),
     ...tables,
   ].map((verdict) => ({ ...verdict, text: `${who}: ${verdict.text}` }));
 }

@@ -38,7 +38,17 @@ export function warningsOf(check: keyof typeof OF_CHECK): (node: SurveyedNode) =
       });
 }
 
+const OF_CERTIFICATE = "the certificate in --tls-cert-file ";
 const OF_CONSUL_FILES = "--consul-config-dir: ";
+
+/** T42. Undefined for a warning about anything else. */
+export function judgeOwnCertificate(reason: string): Verdict | undefined {
+  if (!reason.startsWith(OF_CERTIFICATE)) return undefined;
+  const ofName = reason.includes("is not valid for")
+    ? "; if all clients use a name that it has, add that to --http-hosts"
+    : "";
+  return warning(reason, `clients that verify it can't connect, so issue it anew${ofName}`);
+}
 
 /** V31. Undefined for a warning about anything else. */
 export function judgeConsulFiles(reason: string): Verdict | undefined {
@@ -66,7 +76,8 @@ export function checkHealth({ metrics, readiness, view, whyNoMetrics }: Surveyed
   const { ready, reasons } = readiness;
   const stalls = reasons.filter((reason) => reason.startsWith(READ_STALL));
   const untold = reasons
-    .filter((reason) => !stalls.includes(reason) && !reason.startsWith(OF_CONSUL_FILES))
+    .filter((reason) => !stalls.includes(reason))
+    .filter((reason) => (judgeConsulFiles(reason) ?? judgeOwnCertificate(reason)) === undefined)
     .filter((reason) => !Object.values(OF_CHECK).some((start) => reason.startsWith(start)))
     .filter((reason) => whyNoMetrics !== undefined || !TOLD_BY_METRICS.test(reason));
   const verdicts = ready
@@ -86,7 +97,7 @@ export function checkHealth({ metrics, readiness, view, whyNoMetrics }: Surveyed
   return verdicts;
 }
 
-export function checkCertificates({ answeredMs, metrics }: SurveyedNode): Verdict[] {
+export function checkCertificates({ answeredMs, metrics, readiness }: SurveyedNode): Verdict[] {
   const ends = metrics
     .byLabel("caucus_tls_certificate_expiry_timestamp_seconds")
     .toSorted((a, b) => a[1] - b[1]);
@@ -104,7 +115,8 @@ export function checkCertificates({ answeredMs, metrics }: SurveyedNode): Verdic
       "replace its file; the node reloads it without a restart",
     );
   });
-  return verdicts.filter(({ severity }, place) => place === 0 || severity !== "ok");
+  const flaws = readiness.reasons.flatMap((reason) => judgeOwnCertificate(reason) ?? []);
+  return [...flaws, ...verdicts].filter(({ severity }, place) => place === 0 || severity !== "ok");
 }
 
 /** By the action, for refusals that have nothing to do with a credential. */
