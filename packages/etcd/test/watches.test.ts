@@ -222,7 +222,7 @@ describe("a member that applies puts and their compaction together", () => {
 describe("a member with large events", () => {
   shareMember();
 
-  it("E3: cancels only the watch whose revision is too large for one message", async () => {
+  it("E3: cancels, as compacted, only the watch whose revision is too large for one message", async () => {
     await fill(member, "x/", 33, 1_000_000);
     const call = await watch(grpc, { ...under("x/"), prev_kv: true }, under("x/"));
     await must(grpc, "DeleteRange", under("x/"));
@@ -231,6 +231,13 @@ describe("a member with large events", () => {
     assert.match(`${large?.["cancel_reason"]}`, /more than \d+ bytes; watch with fragment/);
     assert.equal(small?.events?.length, 33);
     call.cancel();
+    // Some clients resume from the revision that they are told, and must not fail there again.
+    const start_revision = Number(large?.["compact_revision"]);
+    assert.equal(start_revision, latest() + 1);
+    const resumed = await watch(grpc, { ...under("x/"), prev_kv: true, start_revision });
+    await must(grpc, "Put", { key: "x/next" });
+    assert.deepEqual(keysOf(await resumed.next()), ["x/next"]);
+    resumed.cancel();
     await member.isIdle();
   });
 

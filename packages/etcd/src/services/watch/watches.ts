@@ -163,7 +163,8 @@ class Watches {
       send: (message, bytes, taken) => {
         hasFailed = !this.#tell(watch, message, bytes, taken);
         // A watch must not be closed while it is told something.
-        if (hasFailed) setImmediate(() => this.#ended(watch, undefined));
+        if (hasFailed && message.kind === "events")
+          setImmediate(() => this.#ended(watch, { kind: "too-large", revision: message.revision }));
       },
       end: (reason) => this.#ended(watch, reason),
     };
@@ -210,10 +211,17 @@ class Watches {
     }
   }
 
-  /** `reason`: undefined if a revision was too large. */
-  #ended(watch: OpenWatch, reason: WatchEnd | undefined): void {
+  #ended(
+    watch: OpenWatch,
+    reason: WatchEnd | { readonly kind: "too-large"; readonly revision: number },
+  ): void {
     if (this.#watches.get(watch.id) !== watch) return;
-    if (reason === undefined) this.#cancel(watch.id, { cancelReason: TOO_LARGE });
+    // etcd's clients drop the reason, and list again only after a compaction.
+    if (reason.kind === "too-large")
+      this.#cancel(watch.id, {
+        cancelReason: TOO_LARGE,
+        compactRevision: BigInt(reason.revision + 1),
+      });
     else if (reason.kind === "compacted")
       this.#cancel(watch.id, { compactRevision: BigInt(reason.oldest) });
     else if (reason.error.reason === "permission_revoked")
