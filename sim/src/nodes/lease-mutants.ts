@@ -86,6 +86,10 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     node("leases/lease-clock", "FIRST_CHECKPOINT_MS = 150", "FIRST_CHECKPOINT_MS = 800"),
   ),
   mutant(
+    "lease immortal under quick hand-overs",
+    node("leases/lease-keeper", "SHORT_REIGN_MS = 500", "SHORT_REIGN_MS = 0"),
+  ),
+  mutant(
     "lease of a rewritten key left behind",
     kv("core/leases/attachment-changes", "record.isDisposable === true && !isUsed", "false"),
   ),

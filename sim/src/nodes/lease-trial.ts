@@ -15,7 +15,8 @@ const LONELY_MS = 100;
 /** The first leader has caught up after this time, in ms. */
 const CATCH_UP_MS = 300;
 const SHORT_TTL_MS = 1_500;
-const SHORT_REIGN_MS = 700;
+/** The shorter ones end before the first checkpoint, or before the end of a last call. */
+const SHORT_REIGNS_MS = [700, 700, 180, 100];
 /** Above the ids of all other leases. */
 const LEASE = 1_000_000n;
 
@@ -73,7 +74,8 @@ export async function tryTransfers(world: NodesCluster): Promise<void> {
   const renewed = new HeldLease(world, cluster, LEASE + 2n, SHORT_TTL_MS);
   for (const held of [abandoned, renewed]) if (!(await held.grant(first, TIMEOUT_MS))) return;
   // The reign in which it was granted records nothing.
-  const reignsMax = 1 + Math.ceil((3 * SHORT_TTL_MS) / SHORT_REIGN_MS);
+  const reignMs = world.dice.pick(SHORT_REIGNS_MS);
+  const reignsMax = 1 + Math.ceil((3 * SHORT_TTL_MS) / reignMs);
   for (let reigns = 0; reigns <= reignsMax; reigns++) {
     const leader = leaderOf(world, cluster)?.process;
     if (leader === undefined) return;
@@ -85,9 +87,9 @@ export async function tryTransfers(world: NodesCluster): Promise<void> {
       .call(TIMEOUT_MS, (service) => service.transferLeadership(undefined))
       .catch(() => {});
     void renewed.renew(first, TIMEOUT_MS);
-    await new Promise<void>((resolve) => void scheduler.after(SHORT_REIGN_MS, resolve));
+    await new Promise<void>((resolve) => void scheduler.after(reignMs, resolve));
   }
-  const reigns = `${reignsMax} reigns of ${SHORT_REIGN_MS} ms`;
+  const reigns = `${reignsMax} reigns of ${reignMs} ms`;
   suite.report("N81: Abandoned Leases End", `a lease of ${SHORT_TTL_MS} ms has outlived ${reigns}`);
 }
 

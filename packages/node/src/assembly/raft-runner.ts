@@ -136,7 +136,9 @@ export class RaftRunner {
         services.sessionWaits.changed();
         services.deletionWaits.changed();
         registry.applied();
+        if (this.#running?.routing.route.kind === "self") this.#running.leases.applied();
       },
+      transferring: () => this.#running?.leases.handingOver(),
       poisoned: (error) => this.#raftFailed(error),
     });
     const events = new MemberEvents();

@@ -137,9 +137,8 @@ export class LeaseClock {
    * `isCalm`: no tick was late for as long as a last call takes.
    */
   look(nowMs: number, limit: number, isCalm = false): readonly LeaseCheckpoint[] {
-    const checkpoints: LeaseCheckpoint[] = [];
     const waiting: bigint[] = [];
-    if (nowMs < this.#quietUntilMs) return checkpoints;
+    if (nowMs < this.#quietUntilMs) return [];
     let quietUntilMs = Number.POSITIVE_INFINITY;
     for (const [lease, timed] of this.#leases) {
       const checkpointMs = timed.inherited?.checkpointMs ?? Number.POSITIVE_INFINITY;
@@ -155,7 +154,26 @@ export class LeaseClock {
       if (limit > 0) waiting.push(lease);
     }
     this.#quietUntilMs = quietUntilMs;
-    for (const lease of this.#inTurn(waiting, limit)) {
+    return this.#checkpointsOf(this.#inTurn(waiting, limit), nowMs);
+  }
+
+  /**
+   * Like {@link look}, for a reign that ends too soon for its checkpoints and last calls. A lease whose time was over
+   * when the reign began has had a hand-over as its last call.
+   */
+  lookLast(nowMs: number, limit: number): readonly LeaseCheckpoint[] {
+    const waiting: bigint[] = [];
+    for (const [lease, { deadlineMs, inherited, isEnding }] of this.#leases) {
+      if (inherited === undefined || isEnding) continue;
+      if (deadlineMs <= inherited.sinceMs) this.#due.add(lease);
+      else waiting.push(lease);
+    }
+    return this.#checkpointsOf(this.#inTurn(waiting, limit), nowMs);
+  }
+
+  #checkpointsOf(leases: readonly bigint[], nowMs: number): readonly LeaseCheckpoint[] {
+    const checkpoints: LeaseCheckpoint[] = [];
+    for (const lease of leases) {
       const timed = this.#leases.get(lease);
       const inherited = timed?.inherited;
       if (timed === undefined || inherited === undefined) continue;

@@ -47,6 +47,8 @@ const LATE_TICK_MS = 50;
 const ALERT_MS: number = LAST_CALL_MS + SLEEP_MS_MAX + LATE_TICK_MS;
 /** Number of leases that a new leader reads at each tick. */
 const LOADED_MAX = 2_000;
+/** A longer reign has recorded most of its time, and has had time for a last call. */
+const SHORT_REIGN_MS = 500;
 const PROPOSAL_TIMEOUT_MS = 5_000;
 
 type Outcome = ProposalOutcome<CommandResult>;
@@ -138,6 +140,22 @@ export class LeaseKeeper {
     this.#lookAtMs = nowMs + LOOK_EVERY_MS - ((nowMs - reign.sinceMs) % LOOK_EVERY_MS);
     const limit = reign.isCheckpointing ? 0 : CHECKPOINT_LEASES_MAX;
     const checkpoints = reign.clock.look(nowMs, limit, tickMs - this.#lateMs >= LAST_CALL_MS);
+    if (checkpoints.length > 0) void this.#checkpoint(reign, checkpoints);
+    this.#end(reign);
+  }
+
+  /** Call this on a leader after each batch. A reign may be over before the next tick. */
+  applied(): void {
+    this.#current();
+  }
+
+  /** N81: call this before a hand-over, while proposals are still taken. The successor gets them with the log. */
+  handingOver(): void {
+    const reign = this.#current();
+    const { nowMs } = this.#parts.view();
+    if (reign?.isCounting !== true || nowMs - reign.sinceMs >= SHORT_REIGN_MS) return;
+    if (reign.loaded !== undefined) this.#load(reign, reign.loaded);
+    const checkpoints = reign.clock.lookLast(nowMs, CHECKPOINT_LEASES_MAX);
     if (checkpoints.length > 0) void this.#checkpoint(reign, checkpoints);
     this.#end(reign);
   }

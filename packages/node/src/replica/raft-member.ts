@@ -50,6 +50,7 @@ export interface RaftMemberParts
   readonly written: (changes: Iterable<StateChange>) => void;
   readonly registryWritten: () => void;
   readonly committed: (latencyMs: number) => void;
+  readonly transferring: () => void;
   readonly poisoned: (error: Error) => void;
 }
 
@@ -113,6 +114,7 @@ export class RaftMember {
         },
         changed,
         committed,
+        transferring: parts.transferring,
         poisoned,
       },
       logger: parts.logger,

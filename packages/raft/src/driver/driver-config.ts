@@ -120,6 +120,8 @@ export interface DriverObserver<Result = unknown> {
    * handed to the local disk.
    */
   committed?(latencyMs: number): void;
+  /** A transfer of leadership is about to be tried. What is proposed within this call reaches the successor. */
+  transferring?(): void;
   /** Storage failed or an invariant broke. The driver has stopped. */
   poisoned?(error: Error): void;
 }

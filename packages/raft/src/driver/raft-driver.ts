@@ -274,6 +274,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   ): void {
     checkCallback(done);
     this.#endRest();
+    this.#parts.observer?.transferring?.();
     const begun = this.#isStopped ? ABORTED : this.#raft.transferLeadership(target);
     if (begun.kind === "started") {
       const deadlineMs = this.#raft.view().nowMs + this.#parts.raftConfig.electionTimeoutMs * 2;
