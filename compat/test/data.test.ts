@@ -1,6 +1,6 @@
 /** Directories, backups and exports that releases wrote open whole (src/sample-data.ts). */
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -109,7 +109,11 @@ for (const { version } of RELEASES.slice(1)) {
       return JSON.parse(out);
     };
     const exporting = ["export", "--backup", backup, "--etcd-snapshot", snapshot];
-    assert.equal((await reportOf(...exporting, "--dry-run")).has_auth, true);
+    // The sample has what only Caucus can hold.
+    exporting.push("--accept-losses=flags,access,services");
+    writeFileSync(join(folder, "root"), "new");
+    const dry = ["--dry-run", "--root-password-file", join(folder, "root")];
+    assert.equal((await reportOf(...exporting, ...dry)).has_auth, true);
     await reportOf(...exporting, "--without-auth");
     const { keys, leases } = await reportOf("import", snapshot, "--dry-run", "--data-dir", folder);
     assert.equal(keys, (await reportOf("backup", "verify", backup)).keys);

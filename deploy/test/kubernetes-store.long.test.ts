@@ -3,10 +3,9 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually } from "@caucus/base/testing";
 import { scaled, startEtcd } from "@caucus/base/testing/internal";
 import { metric, type ProcessCluster } from "@caucus/cli/testing";
-import { needs, REPOSITORY, run, temporaryFolder, textOf } from "@caucus/e2e/testing";
+import { needs, REPOSITORY, run, runRecipe, temporaryFolder } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
 import {
   ControlPlane,
@@ -124,16 +123,10 @@ test("it does the same with a secret, and the rights of the guide", HAS_KUBERNET
   const options = { secret: createSecret(), flags: ["--client-ca-file", at("clients.pem")] };
   await withEtcdApi(options, async (cluster, addresses) => {
     const root = ["--secret-file", cluster.secretFile];
-    const endpoint = ["--endpoint", `https://${cluster.node(1).apiAddress}`, ...root];
-    // The commands of a move are indented.
-    const commands = [...textOf("docs/guides/kubernetes.md").matchAll(/^caucus (auth .*)$/gm)];
-    assert.equal(commands.length, 2);
-    for (const [, line = ""] of commands) {
-      const words = line.replaceAll("'", "").split(" ");
-      await eventually(line, () =>
-        run(process.execPath, CAUCUS, ...words, ...endpoint).then(() => true),
-      );
-    }
+    await runRecipe("guides/kubernetes.md", "A new cluster", folder.path, {
+      CAUCUS_ENDPOINT: cluster.node(1).apiAddress,
+      CAUCUS_SECRET_FILE: cluster.secretFile,
+    });
     await writeFile(at("ca.pem"), await run(process.execPath, CAUCUS, "secret", "ca", ...root));
     await using plane = await ControlPlane.start(folder.path, [
       ...[serversAt("https", addresses), `--etcd-cafile=${at("ca.pem")}`],

@@ -21,6 +21,7 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
   const lines = [
     "auth quota set app/* --keys-max 2",
     "auth can read app/* --prefix",
+    "export --prefix app/*",
     "kv list app/*",
     "kv list app/*/config",
     "kv usage app/*",

@@ -7,6 +7,7 @@ import { eventually } from "@caucus/base/testing";
 import { runCommand, scratchFolder } from "@caucus/cli/internal";
 import { RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
+import { ConsulApi } from "../consul/consul-api.ts";
 import { put, startServing } from "./moving.ts";
 
 /** Repeats `write` until `work` has ended. */
@@ -23,7 +24,7 @@ async function beside<Result>(write: () => Promise<unknown>, work: () => Promise
   }
 }
 
-test("an export says that it lacks writes, and fails for that only on demand", async (t) => {
+test("an export for a move fails if it lacks writes, and one of keys only on demand", async (t) => {
   const folder = scratchFolder(t);
   await using source = await startServing();
   const exported = (line: string) =>
@@ -38,14 +39,22 @@ test("an export says that it lacks writes, and fails for that only on demand", a
       }
       assert.deepEqual(readdirSync(folder), []);
       assert.equal((await exported("--prefix other/ --require-quiet-ms 300")).code, 0);
+      assert.equal((await exported("--prefix b")).code, 0);
       let tries = 0;
-      const { code, out } = await eventually("a write during the export", async () => {
-        const ran = await exported(`--etcd-snapshot ${folder}/nightly-${tries++}`);
-        return /WRITTEN TO/.test(ran.out) && ran;
-      });
-      assert.equal(code, 0);
-      assert.doesNotMatch(out, /Stop Caucus/);
-      assert.equal(readdirSync(folder).length, tries);
+      for (const format of [() => `--etcd-snapshot ${folder}/${tries++}`, () => "--for-consul"]) {
+        const { code, err } = await eventually("a write during the export", async () => {
+          const ran = await exported(`${format()} --accept-losses keys,access`);
+          return /WRITTEN TO/.test(ran.out + ran.err) && ran;
+        });
+        assert.match(`${code} ${err}`, /^11 .*--accept-losses keys,access,later-writes\n$/s);
+      }
+      assert.equal(readdirSync(folder).length, tries - 1);
+      const copy = `--etcd-snapshot ${folder}/copy --require-quiet-ms 300`;
+      assert.match(
+        (await exported(`${copy} --accept-losses later-writes`)).out,
+        /ACCEPTED.*"busy"/,
+      );
+      assert.equal((await exported(`${copy.replace("/copy", "/dry")} --dry-run`)).code, 0);
     },
   );
   const { out } = await exported(`--etcd-snapshot ${folder}/last --require-quiet-ms 0`);
@@ -79,8 +88,27 @@ test("the writer is named only to whoever may know it, and nobody exports a part
       );
       const { code, err } = await run(backup, line);
       assert.match(`${code} ${err}`, /^11 .*WRITTEN TO/s);
-      assert.doesNotMatch(err, /of-app/);
+      assert.doesNotMatch(err, /WRITTEN TO.*of-app/);
     },
   );
   assert.equal((await run(app, "export --for-consul")).code, 14);
+
+  let users = 0;
+  const disable = () => run(asRoot, `auth user set cert:${users++ % 500} --disabled`);
+  writeFileSync(join(folder, "password"), "new");
+  const withAuth = line.replace("--without-auth", `--root-password-file ${folder}/password`);
+  const { err } = await beside(disable, () => run(asRoot, withAuth));
+  assert.match(err, /later-writes: the users or roles of Caucus have changed/);
+
+  const consul = new ConsulApi(cluster.members.node(1), {
+    "x-consul-token": (await run(asRoot, "auth token create a --roles admin")).out.trim(),
+  });
+  const { ID } = await eventually("a session", () =>
+    consul.ok<{ ID: string }>("PUT session/create", {}),
+  );
+  await consul.ok(`PUT kv/app/lock?acquire=${ID}&flags=3304740253564472344`, "me");
+  assert.equal((await run(app, "export --prefix app/")).code, 0);
+  await consul.ok(`PUT kv/app/held?acquire=${ID}`, "stays");
+  assert.match((await run(app, "export --prefix app/")).err, /keys: .*may outlast.*"app\/held"/);
+  assert.match((await run(asRoot, "export --prefix app/")).out, /"stays"/);
 });

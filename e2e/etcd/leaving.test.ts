@@ -1,7 +1,7 @@
 /** `caucus export --etcd-snapshot`, judged by our own reader. programs/etcd/leaving.test.ts has the real etcd. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -26,7 +26,7 @@ async function contentOf(path: string) {
     for (const { key, record } of batch)
       values[`${Buffer.from(key)}`] = `${Buffer.from(record?.value ?? [])}`;
   const [ttlsMs, rights] = [await database.ttlsMs(), await database.rights()];
-  assert.deepEqual(database.warnings(), []);
+  assert.deepEqual(database.state(), { doubts: [], warnings: [] });
   return { values, ttlsMs, rights, users: database.users() };
 }
 
@@ -56,13 +56,21 @@ test("E16: an export through an agent names all that etcd can't hold", async (t)
   await cluster.caucus("kv", "put", "disposable", "3", "--ttl", "600500ms");
 
   const [file, endpoint] = [join(folder, "snapshot"), `--endpoint=${agent.apiAddress}`];
+  const accepting = "--accept-losses=flags,services";
   const dry = await eventually("the agent forwards", async () => {
-    const ran = await exportTo(file, endpoint, "--dry-run");
+    const ran = await exportTo(file, endpoint, "--dry-run", accepting);
     assert.equal(ran.code, 0, ran.err);
     return ran;
   });
+  for (const more of [[], ["--dry-run"]]) {
+    const { code, err } = await exportTo(file, endpoint, ...more);
+    assert.match(
+      `${code} ${err}`,
+      /^11 .*\n {2}flags: .*"held"\n {2}services: .*\(1\): "db"\n.*losses flags,services\n$/,
+    );
+  }
   assert.deepEqual(readdirSync(folder), []);
-  const { err, out } = await exportTo(file, endpoint);
+  const { err, out } = await exportTo(file, endpoint, accepting);
   for (const line of [
     /keys +4\nleases +1\n/,
     /Consul session would delete \(1\): "brief"/,
@@ -107,18 +115,24 @@ test("E16: a secured cluster gives a snapshot that opens nothing, and locks nobo
   };
   const [reader, backup] = [await as("reader"), await as("backup")];
   assert.equal((await exportTo(at("on"), ...reader, "--without-auth")).code, 14);
+  const accepting = "--accept-losses=access";
   const lockedOut = await exportTo(at("on"), ...backup);
   assert.match(`${lockedOut.code} ${lockedOut.err}`, /^2 .*--root-password-file.*--without-auth/);
-  assert.match((await exportTo(at("on"), ...backup, "--dry-run")).err, /will be refused/);
+  assert.equal((await exportTo(at("on"), ...backup, "--dry-run")).code, 2);
 
   writeFileSync(at("password"), "nëw\n");
-  const on = await exportTo(at("on"), ...backup, `--root-password-file=${at("password")}`);
+  const withRoot = [...backup, `--root-password-file=${at("password")}`];
+  const refused = await exportTo(at("on"), ...withRoot);
+  assert.match(
+    `${refused.code} ${refused.err}`,
+    /^11 .*access: LOCKS OUT "token:of-reader", because/s,
+  );
+  const on = await exportTo(at("on"), ...withRoot, accepting);
   for (const line of [
     /authentication +on/,
-    /passwords that were set in Caucus.* \(1\): "app"/,
-    /users that are disabled.* \(2\): "host", "off"/,
+    /users that are disabled \(1\): "off"/,
     /LOCKS OUT "app", until you set their passwords/,
-    /LOCKS OUT "app" from changing some keys/,
+    /LOCKS OUT "app" from changing or locking some keys/,
     /grants of roles.*"logs"/,
     /rights of roles.*"logs"/,
     /tokens and invitations \(2\): .*"of-backup"/,
@@ -132,9 +146,66 @@ test("E16: a secured cluster gives a snapshot that opens nothing, and locks nobo
   const logs = rights.records.find(({ name }) => name === "logs");
   assert.deepEqual(logs?.kind === "role" && logs.grants.map(({ verbs }) => verbs), [["read"]]);
 
-  const off = await exportTo(at("off"), ...backup, "--without-auth");
+  const open = await exportTo(at("off"), ...backup, "--without-auth", accepting);
+  assert.match(`${open.code} ${open.err}`, /^11 .*disabled users into etcd: cert:host, user:off\./);
+  for (const user of ["cert:host", "user:off"]) await caucus(`auth user set ${user} --enabled`);
+  const off = await exportTo(at("off"), ...backup, "--without-auth", accepting);
+  assert.match(off.out, /LOCKS OUT "app", "root" unless they show a certificate/);
   assert.match(off.out, /AUTHENTICATION IS OFF.*\n {2}etcd [^\n]* --client-cert-auth /s);
   assert.equal((await contentOf(at("off"))).rights.hasAuth, false);
+});
+
+test("E19: each way in and each call that etcd lacks is a loss, and no flag lets a disabled user in", async (t) => {
+  const folder = scratchFolder(t);
+  await using source = await startServing({ secret: createSecret() });
+  const { cluster } = source;
+  const asRoot = [
+    `--endpoint=${cluster.node(1).apiAddress}`,
+    `--secret-file=${cluster.secretFile}`,
+  ];
+  writeFileSync(join(folder, "password"), "new");
+  let count = 0;
+  /** Returns the exit code and the error of an export after these commands. */
+  const after = async (lines: readonly string[], ...more: string[]): Promise<string> => {
+    for (const line of lines)
+      await eventually(line, async () => {
+        const { code, err } = await runCommand(["auth", ...line.split(" "), ...asRoot]);
+        assert.equal(code, 0, err);
+      });
+    const file = join(folder, `${++count}`);
+    const { code, err } = await exportTo(
+      file,
+      `--root-password-file=${folder}/password`,
+      ...asRoot,
+      ...more,
+    );
+    assert.equal(existsSync(file), code === 0);
+    return `${code} ${err}`;
+  };
+  const kubernetes = "role set kubernetes read,write,delete=compact_rev_key history:compact";
+  assert.match(await after([kubernetes]), /^11 .*LOCKS OUT every client/s);
+  const ordinary = ["user set cert:api --roles kubernetes", "token create watcher --roles monitor"];
+  assert.equal(await after(ordinary), "0 ");
+  for (const [role, lost] of [
+    ["read,write,delete=service/*", "the JSON gateway"],
+    ["lock,read=service/*", "changing or locking some keys"],
+    ["backup", "saving snapshots"],
+    ["cluster:operate", "defragmenting"],
+    ["auth:manage", "managing users"],
+  ]) {
+    const lines = [`role set some ${role}`, "user set cert:patroni --roles some"];
+    assert.match(await after(lines), new RegExp(`^11 .*LOCKS OUT "patroni" from ${lost}`, "s"));
+  }
+
+  const accepting = "--accept-losses=access";
+  const disabled = ["user set user:app --roles reader", "user set cert:app --disabled"];
+  assert.equal(await after([...disabled, "settings --etcd-users on"], accepting), "0 ");
+  assert.ok(!(await contentOf(join(folder, `${count}`))).users.has("app"));
+  await after(["settings --etcd-users off"]);
+  for (const user of ["cert:spiffe://example.test/api", "cert:root"]) {
+    const said = await after([`user set ${user} --disabled`], accepting);
+    assert.match(said, new RegExp(`^11 .*disabled users into etcd: .*${user}`));
+  }
 });
 
 test("a cluster that still admits clients without a credential says that etcd will too", async (t) => {

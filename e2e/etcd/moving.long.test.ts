@@ -41,13 +41,6 @@ test("a store moves from etcd, and changes and failures meanwhile are told", {
   await assertReportsCompaction(etcd.address, directory());
 });
 
-test("keys in the v2 store give a warning", { skip }, async (t) => {
-  await using etcd = await startEtcd(scratchFolder(t), "http", ["--enable-v2"]);
-  assert.equal((await importFrom(etcd.address, "--dry-run")).err, "");
-  await fetch(`http://${etcd.address}/v2/keys/a?value=1`, { method: "PUT" });
-  assert.match((await importFrom(etcd.address, "--dry-run")).err, /keys of v2 are not copied/);
-});
-
 test("large values after many small ones move, and other nodes join", { skip }, async (t) => {
   const folder = scratchFolder(t);
   await using etcd = await startEtcd(folder);

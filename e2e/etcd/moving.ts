@@ -144,8 +144,9 @@ export async function assertNoticesChanges(source: string, directory: () => stri
   const remove = (key: string): Promise<Answer> =>
     must(source, "kv/deleterange", { key: base64(key) });
   for (const change of [() => put(source, "new"), () => remove("new"), () => remove("leased")]) {
-    const { code, err } = await importDuring(source, directory(), change);
-    assert.equal(code, 11, err);
+    const target = directory();
+    const { code, err, out } = await importDuring(source, target, change);
+    assert.deepEqual([code, out, existsSync(target)], [11, "", false], err);
     assert.match(err, /etcd was written to meanwhile: .* and import again/);
   }
   const revoke = (): Promise<Answer> => must(source, "lease/revoke", { ID: `${WAITER}` });

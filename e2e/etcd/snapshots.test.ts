@@ -15,6 +15,7 @@ import { ALL, base64, freeAddress, must, startServing } from "./moving.ts";
 const SAMPLES = join(import.meta.dirname, "../../etcd/fixtures");
 const VERSIONS = ["3.4.23", "3.5.30"];
 const HASH_BYTES = 32;
+const UNVERIFIED = "--accept-losses=unverified";
 
 const sampleOf = (version: string): Buffer =>
   gunzipSync(readFileSync(join(SAMPLES, `${version}.db.gz`)));
@@ -110,22 +111,31 @@ test("keys whose lease the file lacks stay without one, and are listed", async (
   // Under another name, the bucket of the leases is not found.
   const stdin = Buffer.from(whole.replace(/lease(?!d)/g, "least"), "latin1");
   const { err, out } = await runCommand(
-    ["import", "-", "--data-dir", join(scratchFolder(t), "data")],
+    ["import", "-", "--data-dir", join(scratchFolder(t), "data"), UNVERIFIED],
     { stdin },
   );
   assert.match(out, /keys +43\nleases +0\n/);
   assert.match(err, /lacks the lease of 2 of its keys.*: "\/app\/leased", "\/app\/lock\/\w+"\n/);
 });
 
-test("a member's directory gets a warning, a pipe is read, and a dry run writes nothing", async (t) => {
+test("E19: a member's directory may lack writes, a pipe is read, and a dry run writes nothing", async (t) => {
   const [folder, whole] = [scratchFolder(t), sampleOf("3.4.23")];
   mkdirSync(join(folder, "member/snap"), { recursive: true });
   writeFileSync(join(folder, "member/snap/db"), whole.subarray(0, -HASH_BYTES));
-  const target = ["--data-dir", join(folder, "data"), "--dry-run", "--json"];
-  const ofMember = await runCommand(["import", folder, ...target]);
-  assert.match(ofMember.err, /warning: .* log may be ahead/);
-  const ofPipe = await runCommand(["import", "-", ...target], { stdin: whole });
-  assert.deepEqual([JSON.parse(ofPipe.out), ofPipe.err], [JSON.parse(ofMember.out), ""]);
+  const target = ["--data-dir", join(folder, "data")];
+  for (const more of [[], ["--dry-run"]]) {
+    const { code, err, out } = await runCommand(["import", folder, ...target, ...more]);
+    assert.match(`${code} ${err}`, /^11 .*unverified: .* log may be ahead.*losses unverified\n$/s);
+    assert.doesNotMatch(out, /fits|has the same keys/);
+  }
+  const accepted = await runCommand(["import", folder, `--data-dir=${folder}/kept`, UNVERIFIED]);
+  assert.match(accepted.out, /keys +43\n.*LOSS ACCEPTED, unverified: .*caucus node/s);
+  assert.doesNotMatch(accepted.out, /has the same keys/);
+  const ofPipe = await runCommand(["import", "-", ...target, "--dry-run", "--json"], {
+    stdin: whole,
+  });
+  assert.deepEqual([JSON.parse(ofPipe.out).keys, ofPipe.err], [43, ""]);
+  assert.ok(accepted.out.includes(JSON.parse(ofPipe.out).digest));
   assert.ok(!existsSync(join(folder, "data")));
   assert.match(
     (await runCommand(["import", join(folder, "member/snap/db")])).err,
@@ -159,7 +169,7 @@ test("N184: a damaged or cut snapshot is refused in one line, and leaves nothing
     if (bytes.equals(sampleOf(VERSIONS[seed % 2] as string))) continue;
     const [file, directory] = [join(folder, "db"), join(folder, `${seed}`)];
     writeFileSync(file, bytes);
-    const { code, err } = await runCommand(["import", file, "--data-dir", directory]);
+    const { code, err } = await runCommand(["import", file, "--data-dir", directory, UNVERIFIED]);
     if (code === 0 && !hasHash && kind !== 0) continue;
     assert.equal(code, 2, `seed ${seed}: ${err}`);
     assert.match(

@@ -5,8 +5,7 @@ import { test } from "node:test";
 import { ProcessCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
-import { run } from "../testing/programs.ts";
-import { recipesOf } from "./recipes.ts";
+import { paste, recipesOf } from "../testing/recipes.ts";
 import { withPrograms } from "./stage.ts";
 
 test(
@@ -18,10 +17,9 @@ test(
     );
     // LibreSSL's default configuration adds no extensions, unlike that of OpenSSL.
     const bare = await stage.write("openssl.cnf", "[req]\ndistinguished_name = name\n[name]\n");
-    const paste = (block: string): Promise<string> =>
-      run("bash", "-c", `cd "$0"; export OPENSSL_CONF=$1\n${block}`, stage.folder, bare);
-    for (const block of commands) await paste(block);
-    await assert.rejects(paste(commands[0] ?? ""), "a second paste would replace the CA");
+    const issue = (block?: string) => paste(block, stage.folder, { OPENSSL_CONF: bare });
+    for (const block of commands) await issue(block);
+    await assert.rejects(issue(commands[0]), "a second paste would replace the CA");
     const flags = ["--client-ca-file", join(stage.folder, "clients.pem")];
     const cluster = await ProcessCluster.start({ size: 1, secret: createSecret(), flags });
     stage.defer(() => cluster.stop());

@@ -11,5 +11,6 @@ export {
   textOf,
 } from "./programs.ts";
 export { turnReadOnlyBetweenSyncs } from "./read-only-disk.ts";
+export { runRecipe } from "./recipes.ts";
 export { starve } from "./starve.ts";
 export { routesTo } from "./traffic.ts";

@@ -1,15 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
-import { installed, RegistryCluster } from "@caucus/cli/testing";
+import { RegistryCluster } from "@caucus/cli/testing";
 import { ConsulApi } from "../../consul/consul-api.ts";
-import { textOf } from "../../testing/programs.ts";
-import { shell } from "../example.ts";
+import { paste, recipesOf } from "../../testing/recipes.ts";
 import { withPrograms } from "../stage.ts";
 import { startConsul } from "./consul-stage.ts";
 
-const UNCLEAN = ["/a", "a//b", "a/../c", ".", "a\nb"];
+const UNCLEAN = ["/a", "a//b", "a/../c", ".", "a\nb", "app/on\u00a0call"];
 
 test(
   "the guide's recipe takes keys and flags back to Consul, without those that sessions hold",
@@ -32,22 +30,29 @@ test(
         ?.map((field) => field.replace(": ", ":"))
         .sort();
 
-    const guide = textOf("docs/guides/consul.md");
-    const blocks = /### Go back\n(.*?)\n## /s.exec(guide)?.[1]?.match(/(?<=```sh\n).*?(?=```)/gs);
-    const [save = "", load = ""] = blocks ?? [];
-    const run = (at: string, lines: string) =>
-      shell(
-        `cd ${stage.folder}; export CONSUL_HTTP_ADDR=${at}; consul() { ${installed("consul")} "$@"; }`,
-        `caucus() { "${process.execPath}" "${CAUCUS_BIN}" "$@"; }`,
-        lines,
+    const [save = "", load] = recipesOf("guides/consul.md", "Go back");
+    const run = (block?: string) => paste(block, stage.folder, { CONSUL_HTTP_ADDR: address });
+    const saving = (more = "") =>
+      run(
+        save.replace(
+          /15000 .* >/,
+          `100 --endpoint ${cluster.members.node(1).apiAddress} ${more} >`,
+        ),
       );
-    const { apiAddress } = cluster.members.node(1);
     for (const key of UNCLEAN) await cluster.caucus("kv", "put", key, "1");
-    const saving = save.replace(/15000 .* >/, `100 --endpoint ${apiAddress} >`);
-    assert.match(await run(apiAddress, `exec 2>&1; ${saving}`), /LEFT OUT \(5\).*"a\/\/b"/);
+    await ours.ok("PUT kv/large", "x".repeat(600_000));
+    await assert.rejects(saving(), /keys: .*"a\/\/b".*--accept-losses keys/s);
+    await assert.rejects(run(load), /keys.json/);
+    // The operator is wrong about the limit of this Consul.
+    await saving("--accept-losses keys --consul-value-bytes-max 600000");
+    await assert.rejects(run(load), /413/);
+    assert.equal((await theirs.ask("kv/deleted-since")).status, 200);
+
+    assert.match(await saving("--accept-losses keys"), /ACCEPTED.*call".*"large"/s);
     // A repeated export that fails leaves the good file.
-    await assert.rejects(run(apiAddress, saving.replace("--for-consul", "--no-such-flag")));
-    await run(address, load);
+    await assert.rejects(saving());
+    await run(load);
+    await cluster.caucus("kv", "delete", "large");
     for (const key of UNCLEAN) await cluster.caucus("kv", "delete", key);
     await ours.ok(`PUT session/destroy/${ID}`, "");
     assert.deepEqual(await contentOf(theirs), await contentOf(ours));

@@ -14,6 +14,8 @@ import { AS_ROOT, ROOT_TOKEN, startConsul, WITH_ACLS } from "./consul-stage.ts";
 
 const DB = { Node: "DB.example", Address: "192.0.2.1", NodeMeta: { rack: "a" } };
 
+const OF_SERVICES = "--accept-losses=services";
+
 async function startWithTls(stage: Stage) {
   const [https] = await freePorts(1);
   const run = (...argv: string[]) =>
@@ -129,10 +131,12 @@ async function assertWritesAreNoticed({ address, asRoot, put }: Consul, director
       `127.0.0.1:${portOf(relay)}`,
       "--data-dir",
       `${directory}${at}`,
+      OF_SERVICES,
       ...asRoot,
     );
     relay.close().closeAllConnections();
-    assert.equal(during.code, 11, during.err);
+    assert.match(`${during.code} ${during.err}`, /^11 .*\n {2}later-writes: /);
+    assert.ok(!existsSync(`${directory}${at}`));
   }
 }
 
@@ -214,7 +218,10 @@ test(
       Roles: [{ Name: "admins" }],
     });
     const byRole = ["--consul-token-file", await stage.write("of-role", ofRole)];
-    const { code, err, out } = await from(...tls, "--data-dir", directory, ...byRole);
+    const refused = await from(...tls, "--data-dir", directory, ...byRole);
+    assert.deepEqual([refused.code, refused.out, existsSync(directory)], [11, "", false]);
+    assert.equal(refused.err.match(/^ {2}services: .*(mesh|no!name)"$/gm)?.length, 2, refused.err);
+    const { code, err, out } = await from(...tls, "--data-dir", directory, ...byRole, OF_SERVICES);
     assert.equal(code, 0, err);
     assert.match(
       out,
@@ -240,5 +247,48 @@ test(
       (await from(address, "--dry-run", ...asRoot)).err,
       /"bad\ufffd", whose name is not UTF-8/,
     );
+  }),
+);
+
+test(
+  "E19: an import from Consul fails for a policy that stays behind, and for all that it can't see",
+  withPrograms(["consul"], async (stage) => {
+    const { address } = await startConsul(stage, WITH_ACLS);
+    const answers = new Map<string, readonly [status: number, body: string]>();
+    const relay = createServer(({ headers, url = "" }, answer) => {
+      const [status, body] = answers.get(url) ?? [];
+      if (status !== undefined) return void answer.writeHead(status).end(body);
+      request(`http://${address}${url}`, { headers }, (got) =>
+        got.pipe(answer.writeHead(got.statusCode ?? 0, got.headers)),
+      ).end();
+    });
+    stage.defer(() => relay.close().closeAllConnections());
+    await once(relay.listen(0, "127.0.0.1"), "listening");
+    const [directory, token] = [join(stage.folder, "data"), await stage.write("token", ROOT_TOKEN)];
+    const refusal = async (): Promise<string> => {
+      const at = `127.0.0.1:${portOf(relay)}`;
+      const { code, err } = await from(at, "--data-dir", directory, "--consul-token-file", token);
+      assert.ok(!existsSync(directory), err);
+      return `${code} ${err}`;
+    };
+    answers.set("/v1/query", [500, "No cluster leader"]);
+    assert.match(await refusal(), /^6 .*No cluster leader/);
+    answers.clear();
+    // Only Consul Enterprise has namespaces.
+    answers.set("/v1/namespaces", [200, '[{"Name":"default"},{"Name":"team"}]']);
+    assert.match(await refusal(), /^11 .*\n {2}keys: .*namespaces: "team"\n/);
+    answers.clear();
+    const put = (path: string, body: object) => call(`PUT ${address}/v1/${path}`, body, AS_ROOT);
+    await put("acl/policy", { Name: "odd", Rules: 'key "a" { policy = "Write" }' });
+    await put("acl/token", { Description: "app", Policies: [{ Name: "odd" }] });
+    await put("catalog/register", {
+      ...DB,
+      Check: {
+        CheckID: "up",
+        Status: "passing",
+        Definition: { TCP: "192.0.2.1:1", Interval: "1h" },
+      },
+    });
+    assert.match(await refusal(), /^11 .*access: .*"odd".*access: .* app".*services: the probes/s);
   }),
 );

@@ -4,9 +4,11 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
+import { installed } from "@caucus/cli/testing";
 import { requestHttps } from "@caucus/security/testing";
 import { ConsulApi } from "../../consul/consul-api.ts";
 import { makeCertificates, startAsPrinted } from "../../etcd/real-etcd.ts";
+import { shell } from "../example.ts";
 import { stop, withPrograms } from "../stage.ts";
 import { AS_ROOT, ROOT_TOKEN, startConsul, WITH_ACLS } from "./consul-stage.ts";
 
@@ -49,6 +51,7 @@ test(
       ca_file: `${at}/ca.crt`,
       cert_file: `${at}/server.crt`,
       key_file: `${at}/server.key`,
+      dns_config: { only_passing: true },
       http_config: { allow_write_http_from: ["127.0.0.0/8"], block_endpoints: ["/v1/event"] },
     });
     const root = new ConsulApi({ apiAddress: address }, AS_ROOT);
@@ -79,7 +82,7 @@ test(
     );
     assert.match(
       out,
-      /Differs: Consul has allow_write_http_from .*\nDiffers: Consul has block_endpoints \(\/v1\/event\)/,
+      /Differs: .*only_passing.*\nDiffers: .*allow_write_http_from.*\nDiffers: .*block_endpoints/,
     );
     await stop(running);
     const withDns = out.replace(
@@ -89,6 +92,38 @@ test(
     await using member = await startAsPrinted(withDns, at, "");
     await eventually("the same answers", async () =>
       assert.deepEqual(await answersAt(at, member.listen, `127.0.0.1:${dns}`), expected),
+    );
+  }),
+);
+
+test(
+  "E19: the printed commands let in the clients of a Consul that had TLS, but no ACLs",
+  withPrograms(["consul", "openssl"], async (stage) => {
+    const at = stage.folder;
+    await makeCertificates(at, {});
+    const [https] = await freePorts(1);
+    const tls = { cert_file: `${at}/server.crt`, key_file: `${at}/server.key` };
+    const { address } = await startConsul(stage, { ports: { https }, ...tls });
+    const { code, err, out } = await runCommand([
+      "import",
+      `--from-consul=${address}`,
+      `--data-dir=${at}/data`,
+    ]);
+    assert.equal(code, 0, err);
+    await using member = await startAsPrinted(out, at, "");
+    const create = `auth token create setup --roles admin --endpoint ${member.listen} --secret-file ${at}/secret`;
+    const token = await eventually("a token", () => shell(`npx caucus ${create}`));
+    const consul = (lines: string) =>
+      shell(
+        `export CONSUL_HTTP_ADDR=https://${member.listen} CONSUL_CACERT=${at}/ca.crt`,
+        `consul() { ${installed("consul")} "$@"; }`,
+        lines,
+      );
+    await assert.rejects(consul("consul kv put a 1"), /403/);
+    const printed = out.match(/^ +consul acl .*/gm)?.join("\n");
+    await consul(`export CONSUL_HTTP_TOKEN=${token.trim()}\n${printed}`);
+    await eventually("a write", () =>
+      consul("consul kv put a 1 && consul services register -name=web"),
     );
   }),
 );

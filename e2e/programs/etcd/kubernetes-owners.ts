@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { compareTexts } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
+import { runRecipe } from "../../testing/recipes.ts";
 import type { Example } from "../example.ts";
-import { runRecipe } from "../recipes.ts";
 import { START_MS_MAX, type Stage } from "../stage.ts";
 
 type Kubectl = (line: string) => Promise<string>;

@@ -119,8 +119,12 @@ test(
     await runCommand(["kv", "put", "disposable", "1", "--ttl=10m", ...asRoot]);
     const before = await answersOf(ours);
     const { revision } = (await ours("kv/range", { key: "AA==" })).header;
-    const { err, out } = await runCommand(["export", `--etcd-snapshot=${folder}/back`, ...asRoot]);
-    assert.match(out, /passwords that were set in Caucus.*: "late"\./, err);
+    const back = ["export", `--etcd-snapshot=${folder}/back`, ...asRoot];
+    assert.match(
+      (await runCommand(back)).err,
+      /\n {2}access: LOCKS OUT "late", until[^\n]*\nNothing/,
+    );
+    const { out } = await runCommand([...back, "--accept-losses=access"]);
 
     await makeCertificates(folder, {});
     const [address, ca] = [await freeAddress(), readFileSync(join(folder, "ca.crt"), "utf8")];

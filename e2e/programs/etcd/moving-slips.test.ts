@@ -1,14 +1,23 @@
 /** What people forget on the way from the real etcd and back. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { startEtcd } from "@caucus/base/testing/internal";
-import { runCommand } from "@caucus/cli/internal";
+import { type Ran, runCommand } from "@caucus/cli/internal";
 import { createSecret } from "@caucus/security";
-import { base64, freeAddress, must, put, startServing } from "../../etcd/moving.ts";
+import {
+  base64,
+  freeAddress,
+  importDuring,
+  importFrom,
+  must,
+  put,
+  startServing,
+} from "../../etcd/moving.ts";
 import { certificateFlags, makeCertificates, restoreAsPrinted } from "../../etcd/real-etcd.ts";
+import { runRecipe } from "../../testing/recipes.ts";
 import { shell } from "../example.ts";
 import { START_MS_MAX, stop, withPrograms } from "../stage.ts";
 
@@ -83,19 +92,15 @@ test(
       assert.equal(code, 0, err);
       return out;
     };
-    const guide = readFileSync(
-      new URL("../../../../docs/guides/kubernetes.md", import.meta.url),
-      "utf8",
-    );
-    const role = /caucus (auth role set kubernetes .*)/.exec(guide)?.[1]?.replaceAll("'", "") ?? "";
-    await eventually("a role", () => caucus(role));
-    await caucus("auth user set cert:apiserver --roles kubernetes");
+    await runRecipe("guides/kubernetes.md", "A new cluster", folder, {
+      CAUCUS_ENDPOINT: source.cluster.node(1).apiAddress,
+      CAUCUS_SECRET_FILE: source.cluster.secretFile,
+    });
     writeFileSync(join(folder, "password"), "new\n");
     const out = await caucus(
       `export --etcd-snapshot ${folder}/back --root-password-file ${folder}/password`,
     );
     assert.match(out, /LOCKS OUT "apiserver" from compacting/);
-    assert.match(out, /LOCKS OUT "root" unless they show a certificate too/);
     const url = `https://${(await freeAddress()).replace("127.0.0.1", "localhost")}`;
     await using _etcd = await restoreAsPrinted(out, folder, url);
     const as = (client: string, line: string): Promise<string> =>
@@ -131,9 +136,15 @@ test(
       alarm: "CORRUPT",
     });
     await shell(`etcdctl --endpoints ${etcd.address} snapshot save ${folder}/corrupt`);
-    for (const source of [from, ["import", `${folder}/corrupt`]]) {
-      const { code, err, out } = await runCommand([...source, "--dry-run"]);
-      assert.match(`${code} ${err}${out}`, /^0 .*alarm CORRUPT for member ab.*endpoint hashkv/s);
+    for (const source of [from, [...from, "--follow"], ["import", `${folder}/corrupt`]]) {
+      const { code, err } = await runCommand([...source, `--data-dir=${folder}/refused`], {
+        stdin: Buffer.alloc(0),
+      });
+      assert.match(
+        `${code} ${err}`,
+        /^11 .*unverified: .*alarm CORRUPT for member ab.*endpoint hashkv/s,
+      );
+      assert.ok(!existsSync(`${folder}/refused`));
     }
 
     await using caucus = await startServing({ dataDirectories: [join(folder, "caucus")] });
@@ -146,5 +157,41 @@ test(
     const address = await freeAddress();
     await using _back = await restoreAsPrinted(out, folder, `http://${address}`);
     await eventually("etcd", () => put(address, "k"));
+  }),
+);
+
+test(
+  "E19: an import fails for keys of v2, for users that it may not read, and for a change of users meanwhile",
+  withPrograms(["etcd", "etcdctl"], async ({ folder }) => {
+    await using etcd = await startEtcd(folder, "http", [
+      "--enable-v2",
+      "--max-request-bytes=2000000",
+    ]);
+    const etcdctl = `etcdctl --endpoints ${etcd.address}`;
+    await put(etcd.address, "large", "x".repeat(1_500_000));
+    await shell(`${etcdctl} user add gone --no-password`);
+    const [target, password] = [join(folder, "caucus"), join(folder, "password")];
+    const assertRefused = ({ code, err, out }: Ran, loss: RegExp): void => {
+      assert.deepEqual([code, out, existsSync(target)], [11, "", false], err);
+      assert.match(err, loss);
+    };
+    // The relay stops first in the snapshot with the passwords, after the users have been listed.
+    const during = await importDuring(etcd.address, target, () =>
+      shell(`${etcdctl} user add new:a`),
+    );
+    assertRefused(during, /later-writes: the users or roles of etcd have changed/);
+
+    await fetch(`http://${etcd.address}/v2/keys/old?value=1`, { method: "PUT" });
+    await shell(
+      `${etcdctl} user add root:a; ${etcdctl} user grant-role root root; ${etcdctl} role add all`,
+      `${etcdctl} role grant-permission all read "" --from-key; ${etcdctl} user grant-role new all`,
+      `${etcdctl} auth enable; echo a > ${password}`,
+    );
+    const from = [`--data-dir=${target}`, "--etcd-user=new", `--etcd-password-file=${password}`];
+    const losses =
+      /keys: .* v2 store.*\n {2}access: .*only root may read them\n.*losses keys,access\n$/;
+    assertRefused(await importFrom(etcd.address, ...from), losses);
+    const { code, out } = await importFrom(etcd.address, ...from, "--accept-losses=keys,access");
+    assert.deepEqual([code, out.match(/LOSS ACCEPTED|has the same keys/g)?.length], [0, 2]);
   }),
 );

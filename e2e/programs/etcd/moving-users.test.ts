@@ -228,7 +228,7 @@ test(
     ]);
 
     const printed = await finish(command);
-    assert.doesNotMatch(printed, /Not copied/);
+    assert.doesNotMatch(printed, /LOSS/);
     const followed = await freeAddress();
     await using member = await startAsPrinted(printed, folder, followed);
     await hasSaid(member, /listening on/);

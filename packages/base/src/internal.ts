@@ -1,4 +1,5 @@
 /** What other packages of Caucus need. It is not offered to users, and may change. */
+export { isFlagOfLock } from "./consul-flags.ts";
 export { areEqualBytes } from "./equal-bytes.ts";
 export {
   isOfBolt,

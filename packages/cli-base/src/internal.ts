@@ -63,6 +63,7 @@ export { checkRules, rulesText, setOptions, withRules } from "./options/option-r
 export {
   type AnySchema,
   allowedText,
+  type ChoiceListOption,
   defaultText,
   type FlagOption,
   type FlagsOf,

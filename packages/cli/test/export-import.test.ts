@@ -143,3 +143,42 @@ test("a bad line is refused by its number, and nothing of its file is written", 
     assert.match((await run(endpoint, `import ${file}-not`)).err, /can't be read \(ENOENT\)/);
     assert.deepEqual((await client.list("")).entries, []);
   }));
+
+test("E19: no import takes what a failed export has printed for the whole", () =>
+  withClient(async (client, endpoint) => {
+    await run(endpoint, "import -", many(1_100));
+    let out = "";
+    const code = await runCaucus(["export", "--endpoint", endpoint], COMMANDS, {
+      stdout: {
+        async write(chunk, done) {
+          out += chunk;
+          await client.compact((await client.write("b", "1")).revision);
+          done?.();
+        },
+      },
+      stderr: { write: () => {} },
+      stdin: assert.fail,
+      environment: {},
+    });
+    assert.equal(code, 13);
+    const imported = await run(endpoint, "import - --prefix copy/", out);
+    assert.match(`${imported.code} ${imported.err}`, /^2 .*line 1000: .*last line cut off/);
+  }));
+
+test("E19: an export for Consul prints nothing if Consul would refuse a key", () =>
+  withClient(async (client, endpoint) => {
+    const fitting = ["a b", "a..b", "a/", "b%2Fc", "ü/€?#"];
+    const refused = ["/a", "a//b", "a/./b", "..", "a\nb", "on\u00a0call", "a\u200bb", "a\ue000"];
+    refused.push(" a", "a ", "..%2Fa", "a/%2e%2E/b");
+    for (const key of [...fitting, ...refused]) await client.write(key, "1");
+    await client.write("most", "x".repeat(512 * 1_024));
+    await client.write("over", "x".repeat(512 * 1_024 + 1));
+    const { code, err, out } = await run(endpoint, "export --for-consul");
+    assert.deepEqual([code, out, err.match(/[:,] "[^"]*"(?=,\s"|\n)/g)?.length], [11, "", 13], err);
+    const keysOf = async (more: string): Promise<string[]> =>
+      JSON.parse((await run(endpoint, `export --for-consul --accept-losses keys${more}`)).out).map(
+        ({ key }: { key: string }) => key,
+      );
+    assert.deepEqual(new Set(await keysOf("")), new Set([...fitting, "most"]));
+    assert.ok((await keysOf(" --consul-value-bytes-max 600000")).includes("over"));
+  }));

@@ -24,7 +24,10 @@ async function read(
   })) {
     keys.push([`${key}`, `${value}`]);
   }
-  return { keys: Object.fromEntries(keys), notes: input.notes.lines.join("\n") };
+  return {
+    keys: Object.fromEntries(keys),
+    notes: [...Object.values(input.notes.losses).flat(), ...input.notes.lines].join("\n"),
+  };
 }
 
 const ETCD = `{"header":{"cluster_id":14841639068965178418,"revision":4},"kvs":[
@@ -212,4 +215,36 @@ test("a dump without keys, and values that are still base64, are pointed out", (
     assert.match(await errOf("[]"), /the input has no keys/);
     assert.match(await errOf('{"key":"a","value":"Ymx1ZQ=="}'), /look like base64/);
     assert.equal(await errOf('{"key":"b","value":"blue"}'), "");
+  }));
+
+test("E19: a dump that is incomplete or damaged is imported only if that loss is accepted", () =>
+  withClient(async (client, endpoint) => {
+    const run = async (dump: string, ...more: string[]): Promise<string> => {
+      const argv = ["import", "-", "--existing=overwrite", "--endpoint", endpoint, ...more];
+      const { code, err } = await runCommand(argv, { stdin: Buffer.from(dump) });
+      return `${code} ${err}`;
+    };
+    for (const [dump, kind, why] of [
+      [ETCD, "keys", "only 3 of its 9 keys"],
+      ['{"header":{"revision":1},"kvs":[{"key":"L2E="}],"count":1}', "unverified", "--keys-only"],
+      ['[{"key":"a","flags":3304740253564472300,"value":""}]', "flags", "look rounded"],
+      ['[{"key":"a","flags":0,"value":"","namespace":"team"}]', "keys", "no namespaces"],
+    ] as const) {
+      const { revision } = await client.list("");
+      const refusal = new RegExp(
+        `^11 .*\\n  ${kind}: [^\\n]*${why}.*--accept-losses \\S*${kind}`,
+        "s",
+      );
+      for (const more of [[], ["--dry-run"], ["--accept-losses=access"]])
+        assert.match(await run(dump, ...more), refusal);
+      assert.equal((await client.list("")).revision, revision);
+      assert.match(
+        await run(dump, `--accept-losses=${kind}`),
+        new RegExp(`^0 .*ACCEPTED, .*${why}`),
+      );
+    }
+    assert.match(
+      await run(ETCD.replace('"count":9', '"count":3')),
+      /^0 .*with a lease are left out/,
+    );
   }));

@@ -51,6 +51,8 @@ test(
       token: "auth token create app --roles reader",
       invitation: "invite",
       backup: "backup -",
+      keys: "export",
+      consul: "export --for-consul",
       plan: "kv revert password --to 1 --dry-run --json",
     })) {
       await shell(folder, `rm syncs; ${TRACE} ${CAUCUS} ${line} > out/${name}`, variables);

@@ -1,11 +1,13 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
-export { ConsulEntries } from "./formats/consul-entries.ts";
+export { consulEntryOf, consulProblem } from "./formats/consul-entries.ts";
 export { FORMATS, type Format, type Input, readInput } from "./formats/import-formats.ts";
 export { checkedKeys, type ImportedKey, type Unit } from "./formats/imported-keys.ts";
 export { lineOf } from "./formats/key-lines.ts";
+export { Notes } from "./formats/notes.ts";
 export { AS_PRINTED, isEncodedText } from "./formats/store-dumps.ts";
-export { type LaterWrites, notQuiet } from "./later-writes.ts";
+export { type LaterWrites, laterWritesLost } from "./later-writes.ts";
+export { ACCEPT_LOSSES_OPTION, acceptedLines, type Losses, refuseLosses } from "./losses.ts";
 export {
   FROM_CONSUL_SCHEMA,
   FROM_ETCD_SCHEMA,

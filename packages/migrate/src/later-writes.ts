@@ -1,6 +1,4 @@
 /** How an export says that it lacks writes. */
-import { printable } from "@caucus/base";
-import { ExitError } from "@caucus/cli-base/internal";
 
 export interface LaterWrites {
   /** Undefined if the cluster has not answered. */
@@ -12,21 +10,17 @@ export interface LaterWrites {
   readonly doubt?: string;
 }
 
-/** Follows "Caucus was". */
-export function laterWritesText({ doubt, keys, latestRevision, users }: LaterWrites): string {
-  if (latestRevision === undefined)
-    return printable(`PERHAPS WRITTEN TO; asking failed (${doubt})`);
-  const written = `WRITTEN TO, up to revision ${latestRevision}`;
-  if (keys.length === 0)
-    return printable(
-      `${written}, unless only leases have ended; the changes can't be read (${doubt})`,
-    );
-  const by = users.length === 0 ? "" : `, by ${users.join(", ")}`;
-  return printable(`${written}${by}, such as ${keys.map((key) => JSON.stringify(key)).join(", ")}`);
+/** The losses of the kind `later-writes`. */
+export function laterWritesLost(writes: LaterWrites | undefined): readonly string[] {
+  if (writes === undefined) return [];
+  return [`Caucus was ${laterWritesText(writes)}. Stop the programs that write`];
 }
 
-/** With the exit code of an import whose source was written to. */
-export function notQuiet(writes: LaterWrites, outcome: string): ExitError {
-  const message = `Caucus was ${laterWritesText(writes)}. ${outcome}. Stop the programs that write, and export again`;
-  return new ExitError("conditionFailed", message);
+function laterWritesText({ doubt, keys, latestRevision, users }: LaterWrites): string {
+  if (latestRevision === undefined) return `PERHAPS WRITTEN TO; asking failed (${doubt})`;
+  const written = `WRITTEN TO, up to revision ${latestRevision}`;
+  if (keys.length === 0)
+    return `${written}, unless only leases have ended; the changes can't be read (${doubt})`;
+  const by = users.length === 0 ? "" : `, by ${users.join(", ")}`;
+  return `${written}${by}, such as ${keys.map((key) => JSON.stringify(key)).join(", ")}`;
 }

@@ -14,9 +14,10 @@ import {
 } from "@caucus/cli-base/internal";
 import { interruptible } from "@caucus/cli-base/internal/process";
 import type { importStore } from "@caucus/node";
+import type { LossFlags } from "./losses.ts";
 import type { TargetFlags } from "./moving-schema.ts";
 
-export interface MoveFlags extends TargetFlags {
+export interface MoveFlags extends TargetFlags, LossFlags {
   readonly dryRun: boolean;
   readonly json: boolean;
   readonly timeoutMs: number;

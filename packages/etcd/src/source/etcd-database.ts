@@ -10,7 +10,7 @@ import { AlarmMemberSchema } from "../generated/rpc_pb.ts";
 import { leaseOf } from "../services/keys.ts";
 import { BoltFile, type BoltRow } from "./bolt-file.ts";
 import { entryOf, numberOf } from "./entries.ts";
-import { alarmWarnings } from "./etcd-alarms.ts";
+import { type SourceState, stateOfAlarms } from "./etcd-alarms.ts";
 import { type EtcdRights, type EtcdUser, rightsOf } from "./etcd-rights.ts";
 
 const BATCH_BYTES: number = 4 * 1_024 * 1_024;
@@ -27,7 +27,6 @@ const ORPHANS_SHOWN_MAX = 20;
 export class EtcdDatabase implements ReplayedSource {
   readonly #bolt: BoltFile;
   readonly #onProgress: (bytes: number, total: number) => void;
-  #rights: EtcdRights | undefined;
   /** The keys whose latest record names a lease that the file lacks. */
   readonly #orphans = new Set<string>();
 
@@ -102,13 +101,8 @@ export class EtcdDatabase implements ReplayedSource {
     );
   }
 
+  /** This is also the last read of an import. */
   async rights(): Promise<EtcdRights> {
-    this.#rights ??= this.#readRights();
-    return this.#rights;
-  }
-
-  /** This is the last read of an import. */
-  #readRights(): EtcdRights {
     const roles = this.#records("authRoles", StoredRoleSchema);
     if (this.#bolt.hasChanged)
       throw new DecodeError(
@@ -123,8 +117,8 @@ export class EtcdDatabase implements ReplayedSource {
     });
   }
 
-  /** Why the file may not be what its cluster had. */
-  warnings(): readonly string[] {
+  /** Its doubts are known from the start, and its warnings once the history has been read. */
+  state(): SourceState {
     const version = this.#value("cluster", "clusterVersion")?.toString() ?? "";
     const [, major = "3", minor = "0"] = /^(\d{1,3})\.(\d{1,3})\./.exec(version) ?? [];
     const isNewer = Number(major) > 3 || Number(minor) > NEWEST_MINOR;
@@ -133,15 +127,23 @@ export class EtcdDatabase implements ReplayedSource {
       .map((name) => printable(JSON.stringify(textOf(Buffer.from(name, "latin1")))));
     // An alarm is the key of its row.
     const alarms = Array.from(this.#rows("alarm"), ({ key }) => decode(AlarmMemberSchema, key));
-    return [
-      ...alarmWarnings(alarms),
-      orphans.length > 0 &&
-        `the file lacks the lease of ${this.#orphans.size} of its keys. As in etcd, they never expire; delete those that should. Among them: ${orphans.join(", ")}`,
+    const raised = stateOfAlarms(alarms);
+    const doubts = [
+      ...raised.doubts,
       !this.#bolt.hasHash &&
         "the file has no hash, like the db of a member. That member's log may be ahead of it, and other members further still, so the last writes may be missing. Damage within a value would not show. If etcd still starts, import from it, or from etcdctl snapshot save",
       isNewer &&
         `the file is of etcd ${major}.${minor}, and Caucus knows those up to 3.${NEWEST_MINOR}`,
-    ].filter((warning) => warning !== false);
+    ];
+    const warnings = [
+      ...raised.warnings,
+      orphans.length > 0 &&
+        `the file lacks the lease of ${this.#orphans.size} of its keys. As in etcd, they never expire; delete those that should. Among them: ${orphans.join(", ")}`,
+    ];
+    return {
+      doubts: doubts.filter((line) => line !== false),
+      warnings: warnings.filter((line) => line !== false),
+    };
   }
 
   #rows(bucket: string): Iterable<BoltRow> {

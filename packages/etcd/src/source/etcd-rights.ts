@@ -72,7 +72,7 @@ export interface EtcdRights extends SourceRights, EtcdGuard {
   readonly differences: readonly string[];
 }
 
-/** Leaving something out only takes rights away, so it does not keep the keys from moving. */
+/** What does not fit is left out and listed, which only takes rights away. */
 export function rightsOf(access: EtcdAccess): EtcdRights {
   const { certificates, hasAuth, listeners } = access;
   const copy = new RecordList();

@@ -1,5 +1,6 @@
 /** E16: turns the state of a backup into the database of an etcd (docs/wire/etcd-database.md). */
 import { create, toBinary } from "@bufbuild/protobuf";
+import { isFlagOfLock } from "@caucus/base/internal";
 import {
   listAuthRecords,
   listLeases,
@@ -19,7 +20,7 @@ import {
   retentionInForce,
   skippedNumber,
 } from "@caucus/kv/internal";
-import { readRegistryHead } from "@caucus/kv/registry";
+import { decodeRegistryRow, FEED_START, readFeedPage, readRegistryHead } from "@caucus/kv/registry";
 import { StoredLeaseSchema } from "../generated/database_pb.ts";
 import { keyValueSize, writeKeyValue } from "../services/key-value-writer.ts";
 import { idOf } from "../services/keys.ts";
@@ -30,40 +31,58 @@ import { LeftBehind } from "./left-behind.ts";
 
 const LEASES_PER_PAGE = 1_000;
 
+export interface SnapshotOptions {
+  readonly rootPassword: string | undefined;
+  readonly withoutAuth: boolean;
+  readonly nowMs: number;
+}
+
 export class EtcdSnapshot {
   /** etcd continues from here, and has compacted all before. */
   readonly revision: number;
   /** Whether the cluster refused clients without a credential. */
   readonly wasSecured: boolean;
+  readonly hasAuth: boolean;
   readonly rights: ExportedRights;
   readonly retention: RetentionPolicy;
-  /** These two are complete once all pages have been taken. */
+  /** These three are complete once all pages have been taken. */
   readonly counts = { keys: 0, leases: 0, largestRowBytes: 0 };
   readonly leftBehind: LeftBehind = new LeftBehind();
+  /** What does not end by itself, and nobody brings back. */
+  readonly lost: Readonly<Record<"flags" | "access" | "services", LeftBehind>> = {
+    flags: new LeftBehind(),
+    access: new LeftBehind(),
+    services: new LeftBehind(),
+  };
   readonly #state: StateReader;
 
   /** `state` has the records for which `isNeededToExport` holds. */
-  constructor(state: StateReader, rootPassword: string | undefined, nowMs: number) {
+  constructor(state: StateReader, { nowMs, rootPassword, withoutAuth }: SnapshotOptions) {
     const { auth, revision } = readCounters(state);
     this.#state = state;
     this.revision = skippedNumber(revision, nowMs);
     this.wasSecured = auth.isRequired;
-    this.rights = exportedRights(state, rootPassword, this.leftBehind);
+    this.hasAuth = !withoutAuth && (this.wasSecured || rootPassword !== undefined);
     this.retention = retentionInForce(state).policy;
+    const { hasAuth, retention, wasSecured } = this;
+    const compacts = retention.ageMaxMs > 0 || retention.revisionsMax > 0;
+    const options = { compacts, hasAuth, nowMs, rootPassword, wasSecured };
+    this.rights = exportedRights(state, options, this.leftBehind);
     this.#listOthers();
+    this.#listExternalNodes();
   }
 
   /**
    * Like {@link boltPages}. `keys` are the records of the current keys, in the order of their revisions.
    * @throws DecodeError if the state is damaged
    */
-  pages(keys: Iterable<StateRecord>, hasAuth: boolean): Generator<Buffer, Buffer> {
+  pages(keys: Iterable<StateRecord>): Generator<Buffer, Buffer> {
     const row = (name: string, value: Uint8Array): Row => ({ key: Buffer.from(name), value });
     const compacted = rowKey(this.revision, 0);
     return boltPages({
       alarm: [],
       auth: [
-        row("authEnabled", Uint8Array.of(Number(hasAuth))),
+        row("authEnabled", Uint8Array.of(Number(this.hasAuth))),
         // etcd refuses a JWT that names a lower one, such as those of the etcd that was imported.
         row("authRevision", bigEndian(BigInt(this.revision))),
       ],
@@ -92,7 +111,8 @@ export class EtcdSnapshot {
         }
         leftBehind.key("locks of Consul sessions, whose keys stay", entry.key);
       }
-      if (consul?.flags) leftBehind.key("Consul's flags of keys", entry.key);
+      if (consul?.flags && !isFlagOfLock(consul.flags))
+        this.lost.flags.key("Consul's flags of keys", entry.key);
       place = modRevision === revision ? place + 1 : 0;
       revision = modRevision;
       const value = Buffer.allocUnsafe(keyValueSize(entry));
@@ -122,8 +142,12 @@ export class EtcdSnapshot {
     const [state, left] = [this.#state, this.leftBehind];
     for (const { label } of listAuthRecords(state, "token", "", AUTH_RECORDS_MAX))
       left.key("tokens and invitations", Buffer.from(label));
-    const acls = listAuthRecords(state, "acl", "", AUTH_RECORDS_MAX);
-    left.count("records of Consul's ACLs, such as tokens and policies", acls.length);
+    for (const { name } of listAuthRecords(state, "acl", "", AUTH_RECORDS_MAX))
+      if (!name.startsWith("bootstrap/"))
+        this.lost.access.key(
+          "records of Consul's ACLs, such as tokens and policies",
+          Buffer.from(name),
+        );
     left.count("Consul's sessions", readConsulHead(state).sessions);
     const { instances, nodes } = readRegistryHead(state);
     left.count("nodes of the registry, including the members", nodes);
@@ -131,6 +155,18 @@ export class EtcdSnapshot {
     for (const { prefix } of readQuotas(state))
       left.name("quotas of prefixes", Buffer.from(prefix).toString());
     for (const { caller } of readThrottles(state)) left.name("throttles of callers", caller);
+  }
+
+  /** No agent has their services, so only the registry knows them. */
+  #listExternalNodes(): void {
+    for (let page = readFeedPage(this.#state, FEED_START); page !== undefined; ) {
+      for (const { key, value } of page.rows) {
+        const row = decodeRegistryRow(key, value);
+        if (row.kind === "node" && row.record?.session === "")
+          this.lost.services.key("external nodes with their services", Buffer.from(row.name));
+      }
+      page = page.next.from && readFeedPage(this.#state, page.next);
+    }
   }
 }
 

@@ -7,7 +7,7 @@ import { KV, Lease, Maintenance } from "../generated/rpc_pb.ts";
 import { NO_BOUND } from "../services/auth/permissions.ts";
 import { idOf, leaseOf } from "../services/keys.ts";
 import { entryOf, numberOf } from "./entries.ts";
-import { alarmWarnings } from "./etcd-alarms.ts";
+import { type SourceState, stateOfAlarms } from "./etcd-alarms.ts";
 import { askEach, type EtcdCallOptions, EtcdCalls } from "./etcd-calls.ts";
 import type { EtcdRights } from "./etcd-rights.ts";
 import { EventFeed } from "./event-feed.ts";
@@ -98,10 +98,9 @@ export class EtcdSource implements ImportSource, FollowedSource {
     return this.#rights;
   }
 
-  /** @internal Why its data may be doubtful. */
-  async warnings(): Promise<readonly string[]> {
+  async state(): Promise<SourceState> {
     const raised = await this.#calls.call(Maintenance.method.alarm, {}).catch(unlessRefused);
-    return alarmWarnings(raised?.alarms ?? []);
+    return stateOfAlarms(raised?.alarms ?? []);
   }
 
   prepare(): Promise<unknown> {

@@ -1,7 +1,6 @@
 /** E16: makes the users and roles of an etcd of ours. What etcd can't express is left out, never widened. */
 
 import { create, toBinary } from "@bufbuild/protobuf";
-import { printable } from "@caucus/base";
 import {
   BUILT_IN_ROLES,
   compareBytes,
@@ -18,6 +17,7 @@ import { etcdRoleName, ourRoleName, ROOT } from "../services/auth/names.ts";
 import { NO_BOUND, permissionsIn } from "../services/auth/permissions.ts";
 import type { Row } from "./bolt-pages.ts";
 import type { LeftBehind } from "./left-behind.ts";
+import { type Comparison, type Lockout, lockoutsOf, readmitted } from "./lockouts.ts";
 
 type User = RecordIn<"user">;
 
@@ -26,20 +26,30 @@ export interface ExportedRights {
   readonly roles: readonly Row[];
   /** Whether somebody could manage this etcd with authentication on. */
   readonly canRootSignIn: boolean;
-  /** Whether a user has roles but no password, and so signs in with a certificate. */
+  /** Whether etcd must demand certificates: of users without a password, or as its only guard. */
   readonly needsCertificates: boolean;
-  /** Who can do less with authentication on, each with the remedy. */
-  readonly lockouts: readonly string[];
+  readonly lockouts: readonly Lockout[];
+  /** The disabled users who could get into this etcd. */
+  readonly readmitted: readonly string[];
 }
 
-/** With `rootPassword`, root is a user with that password and the role root, whatever it was. */
+export interface RightsOptions extends Pick<Comparison, "compacts" | "hasAuth" | "nowMs"> {
+  /** With it, root is a user with that password and the role root, whatever it was. */
+  readonly rootPassword: string | undefined;
+  readonly wasSecured: boolean;
+}
+
 export function exportedRights(
   state: StateReader,
-  rootPassword: string | undefined,
+  options: RightsOptions,
   left: LeftBehind,
 ): ExportedRights {
-  const lockouts: string[] = [];
-  const users = usersOf(state, left, lockouts);
+  const { hasAuth, rootPassword, wasSecured } = options;
+  const all = listAuthRecords(state, "user", "", AUTH_RECORDS_MAX);
+  const settings = listAuthRecords(state, "setting", "", AUTH_RECORDS_MAX);
+  const hasEtcdUsers = settings.some(({ name }) => name === ETCD_USERS);
+  const unfit: string[] = [];
+  const users = usersOf(all, hasEtcdUsers, left, unfit);
   if (rootPassword !== undefined) {
     const roles = [...new Set([ourRoleName(ROOT), ...(users.get(ROOT)?.roles ?? [])])];
     const password = { id: "", hash: hashForEtcd(rootPassword) };
@@ -49,43 +59,55 @@ export function exportedRights(
     ourRoleName(ROOT),
     ...[...users.values()].flatMap(({ roles }) => roles),
   ]);
-  const roles = [
-    ...BUILT_IN_ROLES.filter(({ name }) => granted.has(name)),
-    ...listAuthRecords(state, "role", "", AUTH_RECORDS_MAX),
-  ];
+  const stored = listAuthRecords(state, "role", "", AUTH_RECORDS_MAX);
+  const roles = [...BUILT_IN_ROLES.filter(({ name }) => granted.has(name)), ...stored];
   const known = new Set(roles.map(({ name }) => name));
   const root = users.get(ROOT);
-  const needsCertificates = [...users].some(
-    ([name, user]) => name !== ROOT && user.password === undefined && user.roles.length > 0,
-  );
-  lockouts.push(...lockoutsOf(users, roles, needsCertificates));
-  if (listAuthRecords(state, "token", "", AUTH_RECORDS_MAX).some((token) => !token.isInvitation))
-    lockouts.push(
-      "clients with a token, because etcd takes none; give each a user with a password or a certificate",
-    );
+  const needsCertificates = hasAuth
+    ? [...users.values()].some((user) => user.password === undefined && user.roles.length > 0)
+    : wasSecured;
+  const comparison: Comparison = {
+    ...options,
+    records: [...all, ...listAuthRecords(state, "token", "", AUTH_RECORDS_MAX)],
+    roles: [...BUILT_IN_ROLES, ...stored],
+    users,
+    hasNewRoot: rootPassword !== undefined,
+    hasEtcdUsers,
+    needsCertificates,
+    isChecked: (user) => hashOf(user) !== "",
+  };
+  const isGuarded = hasAuth || wasSecured;
   return {
     needsCertificates,
-    lockouts: lockouts.map(printable),
-    users: inOrder(Array.from(users, ([name, user]) => userRow(name, user, known, left))),
+    lockouts: [
+      ...(hasAuth ? unfit.map((text) => ({ text, isLoss: true })) : []),
+      ...(isGuarded ? lockoutsOf(comparison) : []),
+    ],
+    readmitted: isGuarded ? readmitted(comparison) : [],
+    users: inOrder(Array.from(users, ([name, user]) => userRow(name, user, known))),
     roles: inOrder(roles.map((role) => roleRow(role, left))),
     canRootSignIn: root?.roles.includes(ourRoleName(ROOT)) === true && hashOf(root) !== "",
   };
 }
 
-/** By their names in etcd. */
-function usersOf(state: StateReader, left: LeftBehind, lockouts: string[]): Map<string, User> {
-  const all = listAuthRecords(state, "user", "", AUTH_RECORDS_MAX);
+/** By their names in etcd. `lockouts` gets those who have no user there. */
+function usersOf(
+  all: readonly User[],
+  hasEtcdUsers: boolean,
+  left: LeftBehind,
+  lockouts: string[],
+): Map<string, User> {
   const disabled = new Set(all.filter(({ isDisabled }) => isDisabled).map(({ name }) => name));
-  const settings = listAuthRecords(state, "setting", "", AUTH_RECORDS_MAX);
-  const hasEtcdUsers = settings.some(({ name }) => name === ETCD_USERS);
   const users = new Map<string, User>();
   const others = all.filter(({ name }) => !name.startsWith(USER_PREFIXES.password));
   for (const user of all.filter(({ name }) => name.startsWith(USER_PREFIXES.password))) {
     const name = user.name.slice(USER_PREFIXES.password.length);
-    // etcd would take the certificate for this user.
-    if (user.isDisabled || (!hasEtcdUsers && disabled.has(USER_PREFIXES.certificate + name)))
-      left.name("users that are disabled, or whose certificate is", name);
-    else users.set(name, user);
+    if (user.isDisabled) left.name("users that are disabled", name);
+    else if (!disabled.has(USER_PREFIXES.certificate + name)) users.set(name, user);
+    else if (user.password !== undefined)
+      lockouts.push(
+        `${user.name}, because etcd would take the disabled certificate of that name for it`,
+      );
   }
   for (const user of others) {
     const name = user.name.slice(USER_PREFIXES.certificate.length);
@@ -107,47 +129,13 @@ function addCertificate(users: Map<string, User>, name: string, user: User): str
   const namesake = users.get(name);
   const roles = [...new Set([...(namesake?.roles ?? []), ...user.roles])];
   if (name.includes("://"))
-    return "etcd reads only the common name; give the same roles to user:COMMON-NAME, and export again";
+    return "etcd reads only the common name; give the same roles to user:COMMON-NAME";
   // Those who know that user's password, or root's new one, must gain nothing.
   const isShared = name === ROOT || namesake?.password !== undefined;
   if (isShared && roles.length > (namesake?.roles.length ?? 0))
-    return `it would share its roles with the password of that name; give them to user:${name}, and export again`;
+    return `it would share its roles with the password of that name; give them to user:${name}`;
   users.set(name, { ...(namesake ?? user), roles });
   return undefined;
-}
-
-function lockoutsOf(
-  users: ReadonlyMap<string, User>,
-  roles: readonly RoleRecord[],
-  needsCertificates: boolean,
-): readonly string[] {
-  const who = (isMeant: (user: User) => boolean): string =>
-    [...users]
-      .filter(([, user]) => isMeant(user))
-      .map(([name]) => JSON.stringify(name))
-      .join(", ");
-  const withRole = (isMeant: (role: RoleRecord) => boolean): string => {
-    const meant = new Set(roles.filter(isMeant).map(({ name }) => name));
-    return who(
-      (user) =>
-        !user.roles.includes(ourRoleName(ROOT)) && user.roles.some((role) => meant.has(role)),
-    );
-  };
-  const unchecked = who((user) => user.password !== undefined && hashOf(user) === "");
-  const writers = withRole(({ grants }) =>
-    grants.some(({ verbs }) => verbs.includes("write") !== verbs.includes("delete")),
-  );
-  const compactors = withRole(({ rights }) => rights.includes("history:compact"));
-  const withPassword = needsCertificates ? who((user) => user.password !== undefined) : "";
-  return [
-    unchecked && `${unchecked}, until you set their passwords with etcdctl user passwd`,
-    writers &&
-      `${writers} from changing some keys, because etcd grants write and delete only together; give their roles both, and export again`,
-    compactors &&
-      `${compactors} from compacting, from etcd 3.4.42, 3.5.28 and 3.6.9 on, where only root may; keep the --auto-compaction options below`,
-    withPassword &&
-      `${withPassword} unless they show a certificate too, because --client-cert-auth demands one of every client`,
-  ].filter((line) => line !== "");
 }
 
 /** Empty if etcd can't check it. No password matches an empty hash. */
@@ -155,10 +143,8 @@ function hashOf({ password }: User): string {
   return password !== undefined && bcryptProblem(password.hash) === undefined ? password.hash : "";
 }
 
-function userRow(name: string, user: User, known: ReadonlySet<string>, left: LeftBehind): Row {
+function userRow(name: string, user: User, known: ReadonlySet<string>): Row {
   const noPassword = user.password === undefined;
-  if (!noPassword && hashOf(user) === "")
-    left.name("passwords that were set in Caucus; set them with etcdctl user passwd", name);
   // etcd finds a user's role root by binary search.
   const roles = user.roles
     .filter((role) => known.has(role))

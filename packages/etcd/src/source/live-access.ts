@@ -48,7 +48,9 @@ export class LiveAccess {
       unlessRefused(thrown);
       const { code, message } = CaucusError.from(thrown);
       const why = code === "permission_denied" ? "only root may read them" : message;
-      return { ...rightsOf(none), leftBehind: [`all users and roles: ${why}`] };
+      // Other programs with etcd's API have no users to list.
+      const leftBehind = guard.hasAuth ? [`all users and roles: ${why}`] : [];
+      return { ...rightsOf(none), leftBehind };
     }
   }
 

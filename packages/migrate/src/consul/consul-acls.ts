@@ -3,7 +3,7 @@ import { CaucusError } from "@caucus/base";
 import { isObject } from "@caucus/cli-base/internal";
 import { AclCopy, HIDDEN } from "@caucus/consul/internal";
 import type { SourceRights } from "@caucus/node/internal";
-import type { Notes } from "../formats/imported-keys.ts";
+import type { Notes } from "../formats/notes.ts";
 import type { ConsulReader } from "./consul-reader.ts";
 
 /** Each type with the path of its list and of one record, and the field of its id. Lists leave out fields. */
@@ -15,6 +15,8 @@ const PATHS = [
   ["token", "tokens", "token", "AccessorID"],
 ] as const;
 const READS_AT_ONCE = 16;
+/** Any other warning is about a rule that allows less than it did. */
+const IDLE = /has no effect$/;
 
 export type AclRecords = SourceRights["records"];
 
@@ -42,9 +44,17 @@ export async function readAcls(
             );
           if (Date.parse(`${shown["ExpirationTime"]}`) <= copy.nowMs) continue;
           for (const warning of await copy.add(type, shown))
-            notes.add(`in ${listPath}, ${warning}`, name);
+            notes.add(
+              `in ${listPath}, ${warning}`,
+              name,
+              IDLE.test(warning) ? undefined : "access",
+            );
         } catch (thrown) {
-          notes.add(`ACL ${listPath}, because ${CaucusError.from(thrown).message}`, name);
+          notes.lose(
+            "access",
+            `ACL ${listPath}, because ${CaucusError.from(thrown).message}`,
+            name,
+          );
         }
       }
     }

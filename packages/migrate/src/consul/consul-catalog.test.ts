@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Notes } from "../formats/imported-keys.ts";
+import { Notes } from "../formats/notes.ts";
 import { readCatalog } from "./consul-catalog.ts";
 import type { ConsulReader } from "./consul-reader.ts";
 
@@ -28,7 +28,7 @@ test("V27: an import that holds a level leaves behind what needs a later one, an
     ["claim-node", "a"],
   );
   assert.match(
-    notes.fullLines.join("\n"),
+    `${notes.losses.services}`,
     /needs state level 13.*plain\/b.*a node with its services.*by-url/s,
   );
 });

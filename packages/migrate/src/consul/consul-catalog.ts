@@ -4,7 +4,7 @@ import { isObject } from "@caucus/cli-base/internal";
 import { entryIn, NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "@caucus/consul/internal";
 import { clipOutput, type RegistryCommand } from "@caucus/registry";
 import { newerContentOf, nodeProblem } from "@caucus/registry/internal";
-import type { Notes } from "../formats/imported-keys.ts";
+import type { Notes } from "../formats/notes.ts";
 import type { ConsulReader, Fields } from "./consul-reader.ts";
 
 const ANY_DATACENTER = { checkDatacenter(): void {} };
@@ -17,19 +17,7 @@ export async function readCatalog(
 ): Promise<RegistryCommand[]> {
   const checksOf = new Map<unknown, Fields[]>();
   for await (const check of reader.objects("health/state/any?consistent")) {
-    const { CheckID: id, Definition: definition, Node: node, Type: type } = check;
-    const {
-      HTTP: http,
-      ScriptArgs: args,
-      TCP: tcp,
-    } = isObject(definition) ? definition : ({} as Fields);
-    if (type === "script" || type === "docker" || args)
-      notes.add(
-        "checks that run commands, which count as critical; let the commands send heartbeats to TTL checks",
-        `${node}/${id}`,
-      );
-    else if (http || tcp)
-      notes.add("the probes of external checks, which keep their last status", `${node}/${id}`);
+    const { Node: node } = check;
     if (!checksOf.has(node)) checksOf.set(node, []);
     checksOf.get(node)?.push(check);
   }
@@ -40,32 +28,61 @@ export async function readCatalog(
   for (const node of nodes) {
     const name = `${node["Node"]}`;
     const checks = checksOf.get(name) ?? [];
-    const services = await servicesOf(reader, name, notes);
     // Only the servers give a node this check, when its agent joins.
-    if (checks.some((check) => check["CheckID"] === "serfHealth")) {
+    const hasAgent = checks.some((check) => check["CheckID"] === "serfHealth");
+    for (const check of checks) noteProbe(check, hasAgent, notes);
+    const services = await servicesOf(reader, name, hasAgent, notes);
+    if (hasAgent) {
       for (const { ID: id } of services.filter((service) => service["Service"] !== "consul"))
         notes.add(
           "the services of agents; give their files to agents of Caucus with --consul-config-dir, or register them again",
           `${name}/${id}`,
         );
     } else if (names.has(name.toLowerCase()))
-      notes.add("nodes whose names differ only in case", name);
+      notes.lose("services", "nodes whose names differ only in case", name);
     else commands.push(...withinLevel(commandsOf(node, services, checks, notes), level, notes));
     names.add(name.toLowerCase());
   }
   return commands;
 }
 
+function noteProbe(check: Fields, hasAgent: boolean, notes: Notes): void {
+  const { CheckID: id, Definition: definition, Node: node, Type: type } = check;
+  const {
+    HTTP: http,
+    ScriptArgs: args,
+    TCP: tcp,
+  } = isObject(definition) ? definition : ({} as Fields);
+  const runsCommand = type === "script" || type === "docker" || args;
+  if (hasAgent && runsCommand)
+    notes.add(
+      "checks that run commands, which count as critical; let the commands send heartbeats to TTL checks",
+      `${node}/${id}`,
+    );
+  if (!hasAgent && (runsCommand || http || tcp))
+    notes.lose(
+      "services",
+      "the probes of external checks, which keep their last status",
+      `${node}/${id}`,
+    );
+}
+
 /** Without those of Connect. */
-async function servicesOf(reader: ConsulReader, node: string, notes: Notes): Promise<Fields[]> {
+async function servicesOf(
+  reader: ConsulReader,
+  node: string,
+  hasAgent: boolean,
+  notes: Notes,
+): Promise<Fields[]> {
   const answer = await reader.json(`catalog/node/${encodeURIComponent(node)}?consistent`);
   const all = isObject(answer) && isObject(answer["Services"]) ? answer["Services"] : {};
   return Object.values(all)
     .filter(isObject)
     .filter(({ Connect: connect, ID: id, Kind: kind }) => {
       const isOfConnect = (kind && kind !== "typical") || (isObject(connect) && connect["Native"]);
-      if (isOfConnect)
-        notes.add("the proxies, gateways and native services of Connect", `${node}/${id}`);
+      const what = "the proxies, gateways and native services of Connect";
+      if (isOfConnect && hasAgent) notes.add(what, `${node}/${id}`);
+      else if (isOfConnect) notes.lose("services", `of external nodes, ${what}`, `${node}/${id}`);
       return !isOfConnect;
     });
 }
@@ -82,9 +99,13 @@ function commandsOf(
       const entry = entryIn({ Node, Address, NodeMeta, ...part }, ANY_DATACENTER);
       const problem = nodeProblem({ ...entry.node, ...EXTERNAL });
       if (problem === undefined) return entry;
-      notes.add(`a node with its services, because ${problem}`, name);
+      notes.lose("services", `a node with its services, because ${problem}`, name);
     } catch (thrown) {
-      notes.add(`what does not fit, because ${CaucusError.from(thrown).message}`, name);
+      notes.lose(
+        "services",
+        `what does not fit, because ${CaucusError.from(thrown).message}`,
+        name,
+      );
     }
     return undefined;
   };
@@ -104,11 +125,15 @@ function commandsOf(
   if (definition === undefined) return [];
   // Without one of its checks, a node would make its instances look healthier than they are.
   if (ofNode.includes(undefined)) {
-    notes.add("nodes with their services, because one of their checks does not fit", `${Node}`);
+    notes.lose(
+      "services",
+      "nodes with their services, because one of their checks does not fit",
+      `${Node}`,
+    );
     return [];
   }
   if (isObject(tagged) && Object.values(tagged).some((address) => address !== Address))
-    notes.add("the tagged addresses of nodes", `${Node}`);
+    notes.lose("services", "the tagged addresses of nodes", `${Node}`);
   const node = definition.name;
   const gossipName = Node === node ? "" : `${Node}`;
   const instances = services.flatMap(
@@ -147,7 +172,8 @@ function withinLevel(
     const [id, node] = [idOf(command), "node" in command ? command.node : command.definition.name];
     leftOut.add(id);
     const what = id === "" ? "a node with its services" : "what does not fit";
-    notes.add(
+    notes.lose(
+      "services",
       `${what}, because ${newer.what} needs state level ${newer.level}`,
       id === "" ? node : `${node}/${id}`,
     );

@@ -18,3 +18,11 @@ test("a Consul that does not tell its settings counts as guarded, and the import
   assert.match(flagsText(guards), /--client-cert-auth/);
   assert.match(guards.unknown.join(), /allow_write_http_from.*block_endpoints.*verify_incoming/);
 });
+
+test("V31: settings that change answers are named, and one that locks clients out is a loss", () => {
+  const DebugConfig = { HTTPSAddrs: [], DNSOnlyPassing: true, ACLDefaultPolicy: "allow" };
+  const open = consulGuards({ DebugConfig }, false);
+  assert.match(open.differences.join(), /dns_config.only_passing.*--dns-only-passing/);
+  assert.deepEqual([open.isGuarded, open.lost, open.remedies], [false, [], []]);
+  assert.match(consulGuards({ DebugConfig }, true).lost.join(), /^Consul has acl.default_policy/);
+});

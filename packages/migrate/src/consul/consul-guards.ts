@@ -1,11 +1,16 @@
 /** Each reason for which Consul refuses a client becomes an option, a difference, or something that is not known. */
 import { isObject } from "@caucus/cli-base/internal";
+import { differencesOfConsul } from "@caucus/consul/internal";
 import { type Guards, type MemberOption, SECRET_OPTION } from "../member-options.ts";
 import type { Fields } from "./consul-reader.ts";
 
 export interface ConsulGuards extends Guards {
   /** Whether the copy must not start without a secret. */
   readonly isGuarded: boolean;
+  /** The settings without which somebody is locked out. */
+  readonly lost: readonly string[];
+  /** The commands that let clients in again, each under what it does. */
+  readonly remedies: readonly string[];
 }
 
 const OF_SERVER: MemberOption = {
@@ -19,11 +24,14 @@ const OF_CLIENTS: MemberOption = {
     "CLIENT-CA.crt is Consul's ca_file for HTTPS, or all files of its ca_path in one. An agent that serves HTTPS needs these options too.",
 };
 
-/** Lists in Consul's settings that refuse requests, and that Caucus does not have. */
-const RESTRICTIONS = [
-  ["AllowWriteHTTPFrom", "allow_write_http_from", "a token may write from any address"],
-  ["HTTPBlockEndpoints", "block_endpoints", "only rights decide who may use a route"],
-] as const;
+const FOR_ANONYMOUS = [
+  "Then, with an admin token, let clients without a token use keys, services and sessions as before:",
+  `  consul acl policy create -name anybody -rules '${["key", "node", "service", "session", "agent"].map((word) => `${word}_prefix "" { policy = "write" }`).join(" ")}' &&`,
+  "    consul acl token update -id 00000000-0000-0000-0000-000000000002 -policy-name anybody",
+];
+
+/** Without a policy of their own, all clients that it serves would be locked out. */
+const DEFAULT_POLICY = "acl.default_policy";
 
 /** `self` is the answer to `agent/self`, whose `DebugConfig` may change with any version. */
 export function consulGuards(self: unknown, hasAcls: boolean): ConsulGuards {
@@ -31,15 +39,16 @@ export function consulGuards(self: unknown, hasAcls: boolean): ConsulGuards {
   const hasTls = listAt(config, "HTTPSAddrs")?.length !== 0;
   const verifies = hasTls && verifiesHttps(config);
   const demands = verifies !== false;
-  const differences: string[] = [];
+  const settings = differencesOfConsul(config, { hasSecret: hasAcls });
+  const named = (isLost: boolean): string[] =>
+    settings
+      .filter(({ setting }) => (setting === DEFAULT_POLICY) === isLost)
+      .map(({ here, setting }) => `Consul has ${setting}. Here ${here}`);
+  const differences = named(false);
   const unknown: string[] = [];
-  for (const [field, setting, here] of RESTRICTIONS) {
-    const list = listAt(config, field);
-    if (list === undefined) unknown.push(`whether Consul has ${setting}. Here ${here}`);
-    else if (list.length > 0)
-      differences.push(`Consul has ${setting} (${list.join(", ")}). Here ${here}`);
-  }
-  const isGuarded = hasAcls || demands || differences.length > 0;
+  if (["AllowWriteHTTPFrom", "HTTPBlockEndpoints"].some((field) => !listAt(config, field)))
+    unknown.push("whether Consul has allow_write_http_from or block_endpoints, which Caucus lacks");
+  const isGuarded = hasAcls || demands || settings.some(({ isGuard }) => isGuard);
   const hasSecret = isGuarded || hasTls;
   const plain = listAt(config, "HTTPAddrs") ?? [];
   if (hasSecret && plain.length > 0)
@@ -77,7 +86,9 @@ export function consulGuards(self: unknown, hasAcls: boolean): ConsulGuards {
   return {
     isGuarded,
     options,
-    differences: [...differences, ...(hasAcls ? ofAcls(config) : [])],
+    lost: named(true),
+    remedies: hasSecret && !hasAcls ? FOR_ANONYMOUS : [],
+    differences,
     unknown,
   };
 }
@@ -90,18 +101,6 @@ function verifiesHttps(config: Fields): boolean | undefined {
     config["VerifyIncomingHTTPS"],
   ].filter((value) => typeof value === "boolean");
   return told.length === 0 ? undefined : told.includes(true);
-}
-
-function ofAcls(config: Fields): readonly string[] {
-  const settings = { ...config, ...fieldsAt(config, "ACLResolverSettings") };
-  return [
-    settings["ACLDefaultPolicy"] === "allow" &&
-      "Consul has the default policy allow. Here a token may do only what its rules allow, so give those to the anonymous token and to all others",
-    settings["ACLEnableKeyListPolicy"] === true &&
-      "Consul has enable_key_list_policy. Here a token may list the keys that it may read",
-    settings["ACLDownPolicy"] === "deny" &&
-      "Consul has the down policy deny. Here a node that is cut off goes on with discovery, by the rights that it knows",
-  ].filter((line) => line !== false);
 }
 
 function fieldsAt(parent: unknown, name: string): Fields {

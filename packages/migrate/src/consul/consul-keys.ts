@@ -2,13 +2,8 @@
 
 import { isObject } from "@caucus/cli-base/internal";
 import type { ImportSource } from "@caucus/node";
-import {
-  exactBytes,
-  flagsOf,
-  jsonWithFlags,
-  type Notes,
-  shownKey,
-} from "../formats/imported-keys.ts";
+import { exactBytes, flagsOf, jsonWithFlags, shownKey } from "../formats/imported-keys.ts";
+import type { Notes } from "../formats/notes.ts";
 import type { ConsulReader, Fields } from "./consul-reader.ts";
 
 type Page = ReturnType<ImportSource["pages"]> extends AsyncIterable<infer Each> ? Each : never;

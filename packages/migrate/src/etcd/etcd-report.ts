@@ -4,6 +4,7 @@ import { shellWord } from "@caucus/base/internal";
 import { tableText } from "@caucus/cli-base/internal";
 import type { EtcdRights } from "@caucus/etcd/internal";
 import { ETCD_RETENTION, type Followed } from "@caucus/node/internal";
+import { acceptedLines, hasLosses, type Losses, type LossFlags } from "../losses.ts";
 import {
   flagsText,
   type Guards,
@@ -19,6 +20,7 @@ export type EtcdReport = Followed &
   Guards &
   Omit<EtcdRights, "records" | "retention"> & {
     readonly digest?: string;
+    readonly losses: Losses;
     readonly retention: typeof ETCD_RETENTION;
     /** Whether that follows etcd's automatic compaction. */
     readonly isRetentionCopied: boolean;
@@ -30,19 +32,30 @@ export interface EtcdPlace {
   readonly directory: string;
 }
 
-export function etcdReport(copied: Followed, rights: EtcdRights, heldLevel?: number): EtcdReport {
+/** The losses of the kind `access`. */
+export function accessLost({ leftBehind }: EtcdRights): readonly string[] {
+  return leftBehind.map((what) => `can't copy ${what}`);
+}
+
+export function etcdReport(
+  copied: Followed,
+  rights: EtcdRights,
+  losses: Losses,
+  heldLevel?: number,
+): EtcdReport {
   const { records: _, ...told } = rights;
   return {
     ...copied,
     ...told,
+    losses,
     ...withHold(etcdGuards(rights), heldLevel),
     retention: rights.retention ?? ETCD_RETENTION,
     isRetentionCopied: rights.retention !== undefined,
   };
 }
 
-export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
-  const { created, digest, isOutdated, latestRevision, leftBehind } = report;
+export function etcdReportText(report: EtcdReport, place: EtcdPlace, given: LossFlags): string {
+  const { created, digest, isOutdated, latestRevision, losses } = report;
   const quiet =
     latestRevision === report.sourceRevision ? "not written to" : "only leases have ended";
   const meanwhile = isOutdated ? `WRITTEN TO, up to revision ${latestRevision}` : quiet;
@@ -57,19 +70,15 @@ export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
     ["users", String(report.users.length)],
     ["guarded by", guardText(report)],
   ]);
-  const notes = [
-    ...leftBehind.map((what) => `Not copied: ${what}.`),
-    ...noteLines(report),
-    historyText(report),
-  ];
+  const notes = [...acceptedLines(losses, given), ...noteLines(report), historyText(report)];
   if (created === undefined) {
-    const fits = `Everything ${leftBehind.length > 0 ? "else " : ""}fits. Nothing was written.`;
+    const fits = `${hasLosses(losses) ? "" : "Everything fits. "}Nothing was written.`;
     return [table, ...notes, fits, ...neededLines(report)].join("\n");
   }
   const flags = ` --etcd-addr HOST:PORT${flagsText(report)}`;
   return [
     table,
-    "The copy has the same keys, values, revisions and leases.",
+    ...(hasLosses(losses) ? [] : ["The copy has the same keys, values, revisions and leases."]),
     ...notes,
     "",
     `Node ${created.label} is the only member of the new cluster ${created.cluster}, which begins at revision ${created.revision}.`,

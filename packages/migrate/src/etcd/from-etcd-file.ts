@@ -16,8 +16,9 @@ import {
 import { chunksOf } from "@caucus/cli-base/internal/process";
 import { EtcdDatabase, spool } from "@caucus/etcd/internal";
 import { replayStore } from "@caucus/node/internal";
+import { refuseLosses } from "../losses.ts";
 import { type MoveFlags, moving, usage } from "../moving.ts";
-import { etcdReport, etcdReportText } from "./etcd-report.ts";
+import { accessLost, etcdReport, etcdReportText } from "./etcd-report.ts";
 
 const GZIP: Buffer = Buffer.of(0x1f, 0x8b);
 
@@ -47,10 +48,13 @@ export async function importEtcdFile(
         const database = await EtcdDatabase.open(file, signal, (bytes, total) =>
           bar.update(bytes, total, `read ${(bytes / 2 ** 20).toFixed(1)} MiB`),
         );
+        const rights = await database.rights();
+        const losses = { access: accessLost(rights), unverified: database.state().doubts };
+        if (!dryRun) refuseLosses(losses, flags);
         const copied = await replayStore(database, { directory, label, engine }, { level, signal });
-        for (const warning of database.warnings()) warn(context, warning);
+        for (const warning of database.state().warnings) warn(context, warning);
         const created = dryRun ? undefined : copied.created;
-        return etcdReport({ ...copied, created }, await database.rights(), level);
+        return etcdReport({ ...copied, created }, rights, losses, level);
       } catch (thrown) {
         const { code, message } = CaucusError.from(thrown);
         if (!(thrown instanceof DecodeError) && code !== "unsupported") throw thrown;
@@ -63,7 +67,8 @@ export async function importEtcdFile(
       }
     },
   );
-  print(context, flags, report, etcdReportText(report, place));
+  print(context, flags, report, etcdReportText(report, place, flags));
+  refuseLosses(report.losses, flags);
   return "ok";
 }
 

@@ -3,19 +3,20 @@ import { tmpdir } from "node:os";
 import {
   type CommandContext,
   type Exit,
-  ExitError,
   isObject,
   jsonOf,
   print,
   warn,
 } from "@caucus/cli-base/internal";
 import { type NodeTransportOptions, nodeTransport } from "@caucus/client";
+import type { EtcdRights } from "@caucus/etcd/internal";
 import { EtcdSource } from "@caucus/etcd/source";
 import { importStore } from "@caucus/node";
-import { followStore } from "@caucus/node/internal";
+import { type Followed, followStore } from "@caucus/node/internal";
+import { type Losses, refuseLosses } from "../losses.ts";
 import { accessOf, type MoveFlags, moving, readPassword, usage } from "../moving.ts";
 import type { FromEtcdFlags } from "../moving-schema.ts";
-import { etcdReport, etcdReportText } from "./etcd-report.ts";
+import { accessLost, etcdReport, etcdReportText } from "./etcd-report.ts";
 import { Following } from "./following.ts";
 
 /** Long enough for an election, or the restart of a member. */
@@ -60,44 +61,80 @@ export async function importFromEtcd(
     });
     using operator = flags.follow ? new Following(context, bar) : undefined;
     try {
-      // This comes first, so that nobody stops the writers for a copy of doubtful data.
-      for (const warning of await source.warnings()) warn(context, warning);
+      const keys = await v2KeysLost(url, tls);
+      let losses: Losses = {};
+      const approve = async (later: readonly string[]): Promise<void> => {
+        const [access, { doubts }] = [accessLost(await source.rights()), await source.state()];
+        losses = { keys, access, unverified: doubts, "later-writes": later };
+        if (target !== undefined) refuseLosses(losses, flags);
+      };
+      const shared = {
+        level,
+        // Nobody should stop the writers for a copy that will be refused.
+        approveStart: () => approve([]),
+        // A dry run is made while the writers still run, and --follow has read the users last.
+        approveCopy: async (copied: Followed) =>
+          approve(
+            target ? [...laterKeys(copied), ...(operator ? [] : await laterUsers(source))] : [],
+          ),
+      };
+      for (const warning of (await source.state()).warnings) warn(context, warning);
       const copied = await (operator && target
         ? followStore(source, target, {
+            ...shared,
             signal,
-            level,
             onState: operator.onState,
             takeWord: operator.takeWord,
           })
-        : importStore(source, target, { ...options, level }));
-      return etcdReport(copied, await source.rights(), level);
+        : importStore(source, target, { ...options, ...shared }));
+      return etcdReport(copied, await source.rights(), losses, level);
     } finally {
       source.close();
     }
   });
   const later = `Any later write to etcd is not in the copy. This shows those: etcdctl watch "" --prefix --rev ${imported.sourceRevision + 1}`;
-  print(context, flags, imported, etcdReportText(imported, place) + (target ? `\n${later}` : ""));
-  const warning = await v2Warning(url, tls);
-  if (warning !== undefined) warn(context, warning);
-  if (!imported.isOutdated || flags.dryRun) return "ok";
-  throw new ExitError(
-    "conditionFailed",
-    `etcd was written to meanwhile: it is at revision ${imported.latestRevision}, and the copy lacks what came after ${imported.sourceRevision}. That will do for a trial. To move, stop the clients of etcd, empty ${directory}, and import again; with --follow, they need to stop only at the end`,
+  print(
+    context,
+    flags,
+    imported,
+    etcdReportText(imported, place, flags) + (target ? `\n${later}` : ""),
   );
+  refuseLosses(imported.losses, flags);
+  return "ok";
+}
+
+function laterKeys({ isOutdated, latestRevision, sourceRevision }: Followed): readonly string[] {
+  if (!isOutdated) return [];
+  return [
+    `etcd was written to meanwhile: it is at revision ${latestRevision}, and the copy lacks what came after ${sourceRevision}. Stop the clients of etcd, and import again; with --follow, they need to stop only at the end`,
+  ];
+}
+
+/** A user who was deleted during the import must not be back in the copy. */
+async function laterUsers(source: EtcdSource): Promise<readonly string[]> {
+  const before = textOf(await source.rights());
+  await source.prepare();
+  const isSame = textOf(await source.rights()) === before;
+  return isSame ? [] : ["the users or roles of etcd have changed meanwhile"];
+}
+
+/** Each reading gives a password another id. */
+function textOf({ hasAuth, records }: EtcdRights): string {
+  return JSON.stringify([hasAuth, records], (name, value) => (name === "id" ? undefined : value));
 }
 
 /** The v3 API does not show the keys of v2, and neither does an etcd without `--enable-v2`. */
-async function v2Warning(url: string, tls: NodeTransportOptions): Promise<string | undefined> {
+async function v2KeysLost(url: string, tls: NodeTransportOptions): Promise<readonly string[]> {
   const answer = jsonOf(await textAt(`${url}/v2/keys/`, tls));
-  if (!isObject(answer)) return undefined;
+  if (!isObject(answer)) return [];
   const { errorCode, node } = answer;
   const lost = "keys of v2 are not copied, and Caucus does not serve /v2/keys";
   if (errorCode === V2_UNAUTHORIZED)
-    return `etcd also has a v2 store, which needs a password: ${lost}`;
+    return [`etcd also has a v2 store, which needs a password: ${lost}`];
   const hasKeys = isObject(node) && Array.isArray(node["nodes"]) && node["nodes"].length > 0;
   return hasKeys
-    ? `etcd also has keys in its v2 store, which ETCDCTL_API=2 etcdctl ls -r lists: ${lost}`
-    : undefined;
+    ? [`etcd also has keys in its v2 store, which ETCDCTL_API=2 etcdctl ls -r lists: ${lost}`]
+    : [];
 }
 
 /** Empty if there is no answer. */

@@ -5,7 +5,7 @@ import { shellWord } from "@caucus/base/internal";
 import { tableText, timeText } from "@caucus/cli-base/internal";
 import type { EtcdSnapshot } from "@caucus/etcd/internal";
 import type { BackupSummary } from "@caucus/node";
-import { type LaterWrites, laterWritesText } from "../later-writes.ts";
+import { acceptedLines, type Losses, type LossFlags } from "../losses.ts";
 
 const GIB: number = 2 ** 30;
 /** etcd's defaults. */
@@ -28,24 +28,36 @@ export interface SnapshotReport {
   readonly hasAuth: boolean;
   /** Whether a running cluster was exported, which was then asked for later writes. */
   readonly isOfCluster: boolean;
-  /** Undefined if there were none. */
-  readonly laterWrites: LaterWrites | undefined;
+  readonly losses: Losses;
   /** Gives the new members other ids than those of any earlier etcd, so that they refuse its members. */
   readonly clusterToken: string;
   readonly leftBehind: readonly string[];
-  /** Who can do less in etcd, each with the remedy. */
+  /** Who can do less in etcd, although that is no loss. */
   readonly lockouts: readonly string[];
   readonly warnings: readonly string[];
   /** What etcd needs for this data, and to keep strangers out. */
   readonly etcdFlags: readonly string[];
 }
 
+/** Its flags are known only once all pages have been taken. */
+export function snapshotLosses({ lost, rights }: EtcdSnapshot, later: readonly string[]): Losses {
+  const lockouts = rights.lockouts.flatMap(({ isLoss, text }) =>
+    isLoss ? `LOCKS OUT ${text}` : [],
+  );
+  return {
+    flags: lost.flags.lines(),
+    access: [...lockouts, ...lost.access.lines()],
+    services: lost.services.lines(),
+    "later-writes": later,
+  };
+}
+
 export function snapshotReport(
-  { counts, leftBehind, retention, revision, rights, wasSecured }: EtcdSnapshot,
+  { counts, hasAuth, leftBehind, retention, revision, rights, wasSecured }: EtcdSnapshot,
   backup: BackupSummary,
-  made: Pick<SnapshotReport, "bytes" | "hasAuth" | "isOfCluster" | "laterWrites">,
+  made: Pick<SnapshotReport, "bytes" | "isOfCluster" | "losses">,
 ): SnapshotReport {
-  const { bytes, hasAuth } = made;
+  const { bytes } = made;
   const quotaBytes = Math.ceil((GROWTH * bytes) / GIB) * GIB;
   const requestBytes = counts.largestRowBytes + REQUEST_ROOM_BYTES;
   const isGuarded = hasAuth || wasSecured;
@@ -57,9 +69,10 @@ export function snapshotReport(
     leases: counts.leases,
     users: rights.users.length,
     roles: rights.roles.length,
+    hasAuth,
     ...made,
     clusterToken: `caucus-${revision}`,
-    lockouts: hasAuth ? rights.lockouts : [],
+    lockouts: rights.lockouts.flatMap(({ isLoss, text }) => (isLoss ? [] : printable(text))),
     leftBehind: [...leftBehind.lines(), "the history, and the keys that spread by gossip"],
     warnings: [
       ...(backup.isLocal ? ["the backup is of one node, and may lack the last writes"] : []),
@@ -71,9 +84,7 @@ export function snapshotReport(
       quotaBytes > QUOTA_BYTES && `--quota-backend-bytes ${quotaBytes}`,
       requestBytes > REQUEST_BYTES && `--max-request-bytes ${requestBytes}`,
       isGuarded && "--cert-file SERVER.crt --key-file SERVER.key",
-      isGuarded &&
-        (!hasAuth || rights.needsCertificates) &&
-        "--client-cert-auth --trusted-ca-file CLIENT-CA.crt",
+      rights.needsCertificates && "--client-cert-auth --trusted-ca-file CLIENT-CA.crt",
       compactionFlags(retention),
     ].filter((flag) => flag !== false),
   };
@@ -89,24 +100,31 @@ function compactionFlags({ ageMaxMs, revisionsMax }: EtcdSnapshot["retention"]):
 const WITH_AUTH = [
   "with --client-cert-auth, etcd takes a certificate for the user with its common name, also for root",
   "clients that only --etcd-certificate-role or --etcd-anonymous-role lets in have no user in etcd. For them, export with --without-auth",
+  "some versions of etcd tell the status of a member only to root",
   "a lease has no owner in etcd, and some versions let anybody use leases, compact, and list the members",
 ];
 const WITHOUT_AUTH =
   "AUTHENTICATION IS OFF in the snapshot. Whoever reaches etcd can read and change everything, so --client-cert-auth with --trusted-ca-file, or a firewall, must guard it";
+const OF_GATEWAY =
+  "etcd's JSON gateway shows SERVER.crt to etcd as a client, and otherwise answers 503. So it must allow clientAuth too, and CLIENT-CA.crt must include its CA.";
 const OF_HISTORY =
   "etcd can't limit the bytes of its history, and stops taking writes at --quota-backend-bytes. Lower --auto-compaction-retention if its database grows near that";
 const OF_MEMBERS =
-  "the members' options are not exported. If they demand, revoke or restrict certificates, give etcd --client-cert-auth, --client-crl-file or --client-cert-allowed-hostname. Guard its peers with --peer-client-cert-auth";
+  "the members' options are not exported. If they demand, revoke or restrict certificates, give etcd --client-cert-auth, --client-crl-file or --client-cert-allowed-hostname. If they have --etcd-anonymous-role, demand no certificates. Guard its peers with --peer-client-cert-auth";
 
 /** Without a file, it was a dry run. */
-export function snapshotReportText(report: SnapshotReport, file: string | undefined): string {
-  const { completeUntilMs: untilMs, etcdFlags, laterWrites } = report;
+export function snapshotReportText(
+  report: SnapshotReport,
+  file: string | undefined,
+  given: LossFlags,
+): string {
+  const { completeUntilMs: untilMs, etcdFlags, losses } = report;
   const member = "--name NAME --data-dir EMPTY";
   const peers = `--initial-advertise-peer-urls PEER-URL --initial-cluster NAME=PEER-URL --initial-cluster-token ${report.clusterToken}`;
   // On a directory that was not restored, etcd then exits, and does not serve an empty store.
   const urls =
     "--initial-cluster-state existing --listen-peer-urls PEER-LISTEN-URL --listen-client-urls CLIENT-LISTEN-URL --advertise-client-urls CLIENT-URL";
-  const meanwhile = laterWrites ? laterWritesText(laterWrites) : "not written to";
+  const meanwhile = losses["later-writes"]?.length ? "WRITTEN TO" : "not written to";
   return [
     tableText([
       ["revision", `${report.sourceRevision}; etcd continues from ${report.revision}`],
@@ -119,11 +137,14 @@ export function snapshotReportText(report: SnapshotReport, file: string | undefi
       ["authentication", report.hasAuth ? "on" : "off"],
       ["bytes", String(report.bytes)],
     ]),
+    ...acceptedLines(losses, given),
     ...report.leftBehind.map((what) => `Not copied: ${what}.`),
     ...report.lockouts.map((who) => `LOCKS OUT ${who}.`),
     ...report.warnings.map((what) => `Note: ${what}.`),
     "",
-    file === undefined ? "Nothing was written. The next commands would be:" : nextStep(report),
+    file === undefined
+      ? "Nothing was written. The next commands would be:"
+      : "Stop Caucus, and run these commands for each member of etcd:",
     `  etcdutl snapshot restore ${printable(shellWord(file ?? "FILE"))} ${member} ${peers}`,
     `  etcd ${[member, urls, ...etcdFlags].join(" ")}`,
     "--initial-cluster lists all members, with commas. In etcd 3.4, write etcdctl for etcdutl.",
@@ -134,11 +155,6 @@ export function snapshotReportText(report: SnapshotReport, file: string | undefi
           "SERVER.crt is the members' --tls-cert-file. Without one, make a certificate, and give its CA to the clients.",
         ]
       : []),
+    ...(etcdFlags.some((flag) => flag.includes("CLIENT-CA.crt")) ? [OF_GATEWAY] : []),
   ].join("\n");
-}
-
-function nextStep({ laterWrites }: SnapshotReport): string {
-  return laterWrites === undefined
-    ? "Stop Caucus, and run these commands for each member of etcd:"
-    : "Caucus was WRITTEN TO meanwhile, and this file lacks those writes. That will do for a copy. To move, stop the programs that write, and export again with --require-quiet-ms.\nThese commands start etcd on the file as it is:";
 }

@@ -16,17 +16,21 @@ import {
   type ProgressBar,
   print,
   systemCode,
-  warn,
   withProgress,
 } from "@caucus/cli-base/internal";
 import { interruptible, withLeastMemory } from "@caucus/cli-base/internal/process";
 import { EtcdSnapshot, spool } from "@caucus/etcd/internal";
 import { readBackup } from "@caucus/node";
 import { isNeededToExport, modRevisionOf, saveWhole } from "@caucus/node/internal";
-import { type LaterWrites, notQuiet } from "../later-writes.ts";
+import { type LossFlags, refusedKinds, refuseLosses } from "../losses.ts";
 import { readPassword, usage } from "../moving.ts";
 import { RowSorter, Run } from "./rows-on-disk.ts";
-import { type SnapshotReport, snapshotReport, snapshotReportText } from "./snapshot-report.ts";
+import {
+  type SnapshotReport,
+  snapshotLosses,
+  snapshotReport,
+  snapshotReportText,
+} from "./snapshot-report.ts";
 
 const BATCH_BYTES: number = 1_024 * 1_024;
 const HASH_BYTES = 32;
@@ -35,19 +39,18 @@ const PASSWORD_BYTES_MAX = 72;
 const LOCKED_OUT =
   "the cluster is secured, and root has no password that etcd can check. Give it one with --root-password-file, or add --without-auth if only client certificates are to guard etcd";
 
-export interface SnapshotFlags {
+export interface SnapshotFlags extends LossFlags {
   readonly dryRun: boolean;
   readonly json: boolean;
-  readonly requireQuietMs: number | undefined;
   readonly rootPasswordFile: string | undefined;
   readonly withoutAuth: boolean;
 }
 
 export interface SnapshotSource {
   backupOf(signal: AbortSignal): AsyncIterable<Uint8Array>;
-  /** Undefined if the backup is a file. */
+  /** Says what has changed since the backup. Undefined if that is a file. */
   readonly laterWrites:
-    | ((revision: number, signal: AbortSignal) => Promise<LaterWrites | undefined>)
+    | ((revision: number, signal: AbortSignal) => Promise<readonly string[]>)
     | undefined;
 }
 
@@ -56,7 +59,6 @@ interface Job extends Pick<SnapshotSource, "laterWrites"> {
   readonly flags: SnapshotFlags;
   readonly rootPassword: string | undefined;
   readonly backup: AsyncIterable<Uint8Array>;
-  readonly context: CommandContext;
   readonly bar: ProgressBar;
   readonly signal: AbortSignal;
 }
@@ -74,7 +76,7 @@ export async function exportEtcdFile(
   const run = async (signal: AbortSignal): Promise<SnapshotReport> => {
     refuseExisting(path);
     const backup = backupOf(signal);
-    const job = { path, flags, rootPassword, backup, laterWrites, context, bar, signal };
+    const job = { path, flags, rootPassword, backup, laterWrites, bar, signal };
     const scratch = await spool(Readable.from([]), dirname(path));
     try {
       return await convert(job, scratch.fd);
@@ -93,11 +95,13 @@ export async function exportEtcdFile(
     const message = printable(`${path} can't be written (${code}); nothing was saved`);
     throw new ExitError(isDiskFull(thrown) ? "diskFull" : "failure", message, thrown);
   });
-  print(context, flags, report, snapshotReportText(report, flags.dryRun ? undefined : path));
+  print(context, flags, report, snapshotReportText(report, flags.dryRun ? undefined : path, flags));
+  // A dry run is made while the writers still run.
+  refuseLosses({ ...report.losses, "later-writes": [] }, flags);
 }
 
 async function convert(job: Job, scratch: number): Promise<SnapshotReport> {
-  const { bar, context, flags, rootPassword } = job;
+  const { bar, flags, rootPassword } = job;
   const file = { fd: scratch, bytes: 0 };
   // Large values are stored apart under their revisions, so only the rest of each key needs sorting.
   const [state, keys] = [new Run(file), new RowSorter(file)];
@@ -109,27 +113,41 @@ async function convert(job: Job, scratch: number): Promise<SnapshotReport> {
     }
   });
   state.flush();
-  const snapshot = new EtcdSnapshot(state, rootPassword, Date.now());
-  const hasAuth = !flags.withoutAuth && (snapshot.wasSecured || rootPassword !== undefined);
-  if (hasAuth && !snapshot.rights.canRootSignIn) {
-    if (!flags.dryRun) throw usage(`${LOCKED_OUT}. Nothing was saved`);
-    warn(context, `the export will be refused, because ${LOCKED_OUT}`);
-  }
-  const pages = snapshot.pages(keys.sorted(), hasAuth);
+  const { withoutAuth } = flags;
+  const snapshot = new EtcdSnapshot(state, { rootPassword, withoutAuth, nowMs: Date.now() });
+  refuseAccess(snapshot);
+  const pages = snapshot.pages(keys.sorted());
   const onBatch = (): void =>
     bar.update(snapshot.counts.keys, backup.keys, `converted ${keysText(snapshot.counts.keys)}`);
   const write = async (target?: FileHandle, part = ""): Promise<SnapshotReport> => {
     const bytes = await writePages(pages, target, job.signal, onBatch);
     if (target !== undefined) await appendHash(target, part, bytes, job);
-    const laterWrites = await job.laterWrites?.(backup.revision, job.signal);
-    if (laterWrites !== undefined && target !== undefined && flags.requireQuietMs !== undefined)
-      throw notQuiet(laterWrites, "Nothing was saved");
+    const losses = snapshotLosses(
+      snapshot,
+      (await job.laterWrites?.(backup.revision, job.signal)) ?? [],
+    );
+    if (!flags.dryRun) refuseLosses(losses, flags);
     refuseExisting(job.path);
     const isOfCluster = job.laterWrites !== undefined;
-    const made = { bytes: bytes + HASH_BYTES, hasAuth, isOfCluster, laterWrites };
-    return snapshotReport(snapshot, backup, made);
+    return snapshotReport(snapshot, backup, { bytes: bytes + HASH_BYTES, isOfCluster, losses });
   };
-  return flags.dryRun ? await write() : await saveWhole(job.path, write);
+  // An export that will be refused still reads the keys, so that its error lists all losses.
+  const isRefused = refusedKinds(snapshotLosses(snapshot, []), flags).length > 0;
+  return flags.dryRun || isRefused ? await write() : await saveWhole(job.path, write);
+}
+
+/** No flag accepts an etcd that nobody can manage, or one that lets a disabled user in. */
+function refuseAccess({ hasAuth, rights }: EtcdSnapshot): void {
+  if (rights.readmitted.length > 0) {
+    const other = hasAuth ? "" : "Export with authentication, which leaves them out. Or else: ";
+    throw new ExitError(
+      "conditionFailed",
+      printable(
+        `a certificate would let these disabled users into etcd: ${rights.readmitted.join(", ")}. Nothing was saved. ${other}Revoke their certificates, for the members and for etcd (--client-crl-file), then enable the users, and export again`,
+      ),
+    );
+  }
+  if (hasAuth && !rights.canRootSignIn) throw usage(`${LOCKED_OUT}. Nothing was saved`);
 }
 
 /** Returns their size. Until its first pages follow at the end, no etcd takes the file. */

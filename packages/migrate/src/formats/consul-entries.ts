@@ -1,41 +1,27 @@
-/** Writes keys as `consul kv export` does, for `consul kv import`. */
+/** Writes keys as `consul kv export` does, for `consul kv import`, which stops at the first that Consul refuses. */
 import { terminalText } from "@caucus/base/internal";
 import type { ListEntry } from "@caucus/client";
 
-/** The default of Consul's `kv_max_value_size`. */
-const VALUE_BYTES_MAX: number = 512 * 1_024;
-/** Consul takes a key from the path of a URL, which it cleans. At such a key, its import stops. */
-const UNCLEAN = /^\/|\/\/|(^|\/)\.\.?(\/|$)|\p{Cc}/u;
-const NAMED_MAX = 20;
+/** Consul takes a key from the path of a URL, which it cleans. */
+const UNCLEAN = /^\/|\/\/|(^|\/)\.\.?(\/|$)/;
+/** All but what Go's `unicode.IsPrint` allows. */
+const UNPRINTABLE = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
+/** From 1.21.6 on, Consul also looks for `..` in a key that it has decoded once more. */
+const ENCODED_PARENT = /(^|\/|%2f)(\.|%2e){2}(\/|%2f|$)/i;
 
-export class ConsulEntries {
-  readonly counts = { written: 0, leftOut: 0, large: 0 };
-  readonly #leftOut: string[] = [];
+/** Why the newest Consul would refuse this key or store it under another name; undefined if it fits. */
+export function consulProblem(entry: ListEntry, valueBytesMax: number): string | undefined {
+  const { encoding, key, keyEncoding, value } = entry;
+  if (keyEncoding === "base64" || UNPRINTABLE.test(key))
+    return "keys that are not UTF-8 or have an invisible character, which Consul refuses";
+  if (UNCLEAN.test(key) || ENCODED_PARENT.test(key))
+    return 'keys with a part that is empty, "." or "..", which Consul refuses';
+  if (/^ | $/.test(key)) return "keys that begin or end with a space, which Consul refuses";
+  if (Buffer.byteLength(value, encoding) <= valueBytesMax) return undefined;
+  return `keys with a value above ${valueBytesMax} bytes; raise Consul's kv_max_value_size and --consul-value-bytes-max`;
+}
 
-  /** The text of the next element. Empty for a key that Consul can't have. */
-  textOf({ encoding, flags = "0", key, keyEncoding, value }: ListEntry): string {
-    if (keyEncoding === "base64" || UNCLEAN.test(key)) {
-      if (this.counts.leftOut++ < NAMED_MAX) this.#leftOut.push(JSON.stringify(key));
-      return "";
-    }
-    const bytes = Buffer.from(value, encoding === "base64" ? "base64" : "utf-8");
-    if (bytes.length > VALUE_BYTES_MAX) this.counts.large++;
-    const fields = `"key":${terminalText(JSON.stringify(key))},"flags":${flags},"value":"${bytes.toString("base64")}"`;
-    return `${this.counts.written++ === 0 ? "[" : ","}\n{${fields}}`;
-  }
-
-  /** Until this is written, no program takes the file for a whole one. */
-  get end(): string {
-    return this.counts.written === 0 ? "[]\n" : "\n]\n";
-  }
-
-  get warnings(): readonly string[] {
-    const { large, leftOut } = this.counts;
-    return [
-      leftOut > 0 &&
-        `keys that Consul can't hold are LEFT OUT (${leftOut}), such as ${this.#leftOut.join(", ")}. Its keys are UTF-8 without control characters, and no part of their path is empty, "." or ".."`,
-      large > 0 &&
-        `consul kv import stops at values above 512 KiB (${large}), unless you raise kv_max_value_size first`,
-    ].filter((warning) => warning !== false);
-  }
+export function consulEntryOf({ encoding, flags = "0", key, value }: ListEntry): string {
+  const encoded = Buffer.from(value, encoding).toString("base64");
+  return `{"key":${terminalText(JSON.stringify(key))},"flags":${flags},"value":"${encoded}"}`;
 }

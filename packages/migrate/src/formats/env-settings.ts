@@ -3,7 +3,8 @@
  * about some that it does. So each assignment is cut out and checked here, and dotenv reads its value.
  */
 import { parse } from "dotenv";
-import { type ImportedKey, invalid, type Notes } from "./imported-keys.ts";
+import { type ImportedKey, invalid } from "./imported-keys.ts";
+import type { Notes } from "./notes.ts";
 
 const BLANK = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 const NAME = /[^\S\n]*(?:export[^\S\n]+)?([\w.-]+)[^\S\n]*=/y;

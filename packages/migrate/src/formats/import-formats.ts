@@ -2,8 +2,9 @@
 import { basename } from "node:path";
 import { decodeLines } from "@caucus/base";
 import { ExitError, isObject, jsonOf } from "@caucus/cli-base/internal";
-import { exactBytes, type ImportedKey, jsonWithFlags, Notes, type Unit } from "./imported-keys.ts";
+import { exactBytes, type ImportedKey, jsonWithFlags, type Unit } from "./imported-keys.ts";
 import { readKeyLines } from "./key-lines.ts";
+import { Notes } from "./notes.ts";
 import { keysOfTree } from "./settings-tree.ts";
 import {
   AS_PRINTED,

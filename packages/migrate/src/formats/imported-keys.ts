@@ -23,35 +23,6 @@ export interface ImportedKey {
 /** What `number` counts. */
 export type Unit = "line" | "entry";
 
-/** Counts what a format has, but Caucus does not store in the same way. The user is told. */
-export class Notes {
-  readonly #found = new Map<string, string[]>();
-
-  add(what: string, name = ""): void {
-    const names = this.#found.get(what) ?? [];
-    if (name !== "") names.push(name);
-    this.#found.set(what, names);
-  }
-
-  /** One for each kind, with its first name. */
-  get lines(): readonly string[] {
-    return [...this.#found].map(([what, [first, ...more]]) =>
-      first === undefined
-        ? what
-        : `${what}: ${shownKey(first)}${more.length > 0 ? ` and ${more.length} more` : ""}`,
-    );
-  }
-
-  /** The same with all names, as a checklist. */
-  get fullLines(): readonly string[] {
-    return [...this.#found].map(([what, names]) =>
-      names.length === 0
-        ? what
-        : `${what}: ${names.map((name) => JSON.stringify(name)).join(", ")}`,
-    );
-  }
-}
-
 export interface KeyRules {
   readonly unit: Unit;
   readonly prefix: string;

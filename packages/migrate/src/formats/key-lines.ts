@@ -28,8 +28,9 @@ export async function* readKeyLines(lines: AsyncIterable<string>): AsyncGenerato
 function parseLine(number: number, text: string): ImportedKey {
   const fields = jsonOf(text);
   if (!isObject(fields)) {
-    const comma = text.endsWith(",") ? ", with no comma after it" : "";
-    throw invalid(number, `it must be a JSON object such as {"key":"a","value":"1"}${comma}`);
+    const cut = text.endsWith("}") ? "" : "; an export that fails leaves its last line cut off";
+    const hint = text.endsWith(",") ? ", with no comma after it" : cut;
+    throw invalid(number, `it must be a JSON object such as {"key":"a","value":"1"}${hint}`);
   }
   const reshaped = reshapedProblem(fields);
   if (reshaped !== undefined) throw invalid(number, reshaped);

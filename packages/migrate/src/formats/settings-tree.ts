@@ -1,5 +1,6 @@
 /** Turns the nested settings of JSON and YAML into keys: `{"db":{"port":5432}}` becomes `db/port`. */
-import { exactBytes, type ImportedKey, invalid, type Notes, shownKey } from "./imported-keys.ts";
+import { exactBytes, type ImportedKey, invalid, shownKey } from "./imported-keys.ts";
+import type { Notes } from "./notes.ts";
 
 /** With aliases, a small YAML file can stand for any amount of data. */
 const NODES_MAX = 2_000_000;

@@ -1,14 +1,8 @@
 /** What `etcdctl get -w json` and `consul kv export` print, and what `/v1/kv/?recurse` answers. */
 import { isUtf8 } from "node:buffer";
 import { ExitError, isObject } from "@caucus/cli-base/internal";
-import {
-  exactBytes,
-  type ImportedKey,
-  importedFlags,
-  invalid,
-  type Notes,
-  shownKey,
-} from "./imported-keys.ts";
+import { exactBytes, type ImportedKey, importedFlags, invalid, shownKey } from "./imported-keys.ts";
+import type { Notes } from "./notes.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -61,12 +55,13 @@ export function* etcdKeys(document: unknown, notes: Notes): Generator<ImportedKe
   const { count = 0, kvs = [] } = isKnown ? (document as Fields) : { kvs: null };
   const entries = entriesOf(kvs, ETCD_FIELDS, "etcdctl get -w json");
   if (Number(count) > entries.length) {
-    notes.add(
+    notes.lose(
+      "keys",
       `etcd has printed only ${entries.length} of its ${Number(count)} keys, as it does with --limit`,
     );
   }
   if (entries.length > 0 && !entries.some((entry) => "value" in entry)) {
-    notes.add("all values are empty, as they are with --keys-only of etcdctl");
+    notes.lose("unverified", "all values are empty, as they are with --keys-only of etcdctl");
   }
   for (const [at, entry] of entries.entries()) {
     const key = bytesOf(at + 1, "key", entry["key"], "base64");
@@ -86,10 +81,15 @@ export function* consulKeys(document: unknown, notes: Notes): Generator<Imported
     const key = bytesOf(at + 1, "key", entry["key"], "utf-8");
     const flags = importedFlags(entry["flags"], at + 1, "entry");
     if (Number(flags) > Number.MAX_SAFE_INTEGER && String(Number(flags)) === flags) {
-      notes.add("these flags look rounded, as jq and JavaScript leave them", key.toString());
+      notes.lose(
+        "flags",
+        "these flags look rounded, as jq and JavaScript leave them",
+        key.toString(),
+      );
     }
     if ([entry["namespace"], entry["partition"]].some((name) => name && name !== "default")) {
-      notes.add(
+      notes.lose(
+        "keys",
         "Caucus has no namespaces or partitions, so these keys lose theirs",
         key.toString(),
       );

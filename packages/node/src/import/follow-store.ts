@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { compareBytes, type KeyEntry, type KeyRecord } from "@caucus/kv";
 import { createStorage, type StagingOptions } from "@caucus/storage";
-import type { Imported, ImportSource } from "./import-store.ts";
+import type { Approvals, Imported, ImportSource } from "./import-store.ts";
 import { keyName } from "./problems.ts";
 import { type KeyChange, readRest, type SourceOfRest, StoreCopy } from "./store-copy.ts";
 
@@ -47,7 +47,7 @@ export type FollowState =
   /** The writers were said to have stopped, but have not. The import goes on following. */
   | { readonly kind: "written"; readonly keys: readonly string[] };
 
-export interface FollowOptions {
+export interface FollowOptions extends Approvals {
   /** The state level of the copy. Default: the newest. */
   readonly level?: number | undefined;
   readonly signal: AbortSignal;
@@ -66,12 +66,15 @@ export function followStore(
   options: FollowOptions,
 ): Promise<Followed> {
   return createStorage(target, async (storage) => {
+    await options.approveStart?.();
     const follower = new Follower(source, await StoreCopy.begin(storage), options);
     await follower.copyKeys();
     for (;;) {
       await follower.followUntilWord();
       const followed = await follower.finish();
-      if (followed !== undefined) return followed;
+      if (followed === undefined) continue;
+      await options.approveCopy?.(followed);
+      return followed;
     }
   });
 }

@@ -18,7 +18,15 @@ export interface ImportSource extends SourceOfRest {
   readonly lacksHistory?: boolean;
 }
 
-export interface ImportOptions {
+/** An error of either ends the import, and leaves the directory as it was. */
+export interface Approvals {
+  /** Called when the directory exists, and nothing is copied yet. */
+  approveStart?(): Promise<void>;
+  /** Called last, before the copy is kept. */
+  approveCopy?(copied: Omit<Imported, "digest">): Promise<void>;
+}
+
+export interface ImportOptions extends Approvals {
   /** @internal The state level of the copy. Default: the newest. */
   readonly level?: number | undefined;
   readonly signal: AbortSignal;
@@ -65,12 +73,13 @@ export async function importStore(
   options: ImportOptions,
 ): Promise<Imported> {
   const run = async (storage?: OpenedStorage): Promise<Imported> => {
+    await options.approveStart?.();
     const survey = await check(source, options);
     const copied = storage && (await copy(source, survey, storage, options));
     const { leases, revision: sourceRevision } = survey;
     const { digest, keys } = copied ?? survey;
     const since = await changesSince(source, survey, options);
-    return {
+    const imported = {
       sourceRevision,
       keys,
       leases: leases.length,
@@ -78,6 +87,8 @@ export async function importStore(
       ...since,
       created: copied?.created,
     };
+    await options.approveCopy?.(imported);
+    return imported;
   };
   return target === undefined ? run() : createStorage(target, run);
 }

@@ -28,7 +28,9 @@ import {
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
 import type { Client } from "@caucus/client";
 import {
+  ACCEPT_LOSSES_OPTION,
   AS_PRINTED,
+  acceptedLines,
   checkedKeys,
   FORMATS,
   FROM_CONSUL_SCHEMA,
@@ -37,6 +39,7 @@ import {
   type Input,
   isEncodedText,
   readInput,
+  refuseLosses,
   TARGET_SCHEMA,
 } from "@caucus/migrate/internal";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
@@ -62,7 +65,7 @@ import {
 const FILE_DOC = "The file to read, or - for standard input.";
 const SNAPSHOT = "a snapshot of etcd";
 /** The options that all forms of the command have. */
-const SHARED = ["dryRun", "json", "timeoutMs"];
+const SHARED = ["acceptLosses", "dryRun", "json", "timeoutMs"];
 
 const IMPORT_SCHEMA = {
   format: {
@@ -87,6 +90,7 @@ const IMPORT_SCHEMA = {
   },
   controllersStopped: CONTROLLERS_STOPPED_OPTION,
   destroyObjects: DESTROY_OBJECTS_OPTION,
+  acceptLosses: ACCEPT_LOSSES_OPTION,
   dryRun: {
     type: "flag",
     settableBy: "flag",
@@ -113,9 +117,10 @@ export const IMPORT_COMMAND: CliCommand = defineCommand({
     'Reads lines such as {"key":"a","value":"1"} (ndjson), the output of etcdctl get -w json, consul kv export or /v1/kv/?recurse, or a file of settings. Nested names are joined with /, and values are stored as they are written.',
     "The whole input is checked before anything is written, except ndjson from a pipe, which is checked as it is read.",
     `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done. Stop the programs that own the keys first. If the import fails, it says how far it got, and you can repeat it with --existing keep.`,
-    "With --from-etcd, the command migrates a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and you can try again. The exit code is 11 if etcd was written to meanwhile.",
+    "With --from-etcd, the command migrates a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and you can try again.",
     "With --data-dir, the source can also be FILE: an etcd snapshot, gzipped or not, or the data directory of a stopped member. Users, roles and passwords are copied from either, and from a running etcd if you connect as root. The import prints the command that starts the new node.",
-    "--from-consul migrates from Consul in the same way. It copies the keys with their flags, the ACLs with the secrets of their tokens, and the nodes that run no agent with their services and checks. What it leaves behind is listed.",
+    "--from-consul migrates from Consul in the same way. It copies the keys with their flags, the ACLs with the secrets of their tokens, and the nodes that run no agent with their services and checks.",
+    "An import that would lose data or lock users out, or whose source is written to meanwhile, lists those losses, keeps nothing, and exits with 11.",
   ],
   positionals: [{ name: "FILE", doc: FILE_DOC, optional: true }],
   schema: IMPORT_SCHEMA,
@@ -140,6 +145,8 @@ export const IMPORT_COMMAND: CliCommand = defineCommand({
     try {
       const { input, keys, objects, total } = await checkedInput(file, flags, context, bar);
       bar.end();
+      const { losses } = input.notes;
+      if (!flags.dryRun) refuseLosses(losses, flags, "Nothing was imported");
       const client = clientOf(flags);
       const kubernetes = new KubernetesRoots(client);
       const inUse = await Promise.all([...objects.roots].map((root) => kubernetes.isInUse(root)));
@@ -149,7 +156,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand({
         bar.end();
         context.stderr.write(`caucus: note: ${printable(text)}\n`);
       };
-      for (const line of input.notes.lines) note(line);
+      for (const line of [...acceptedLines(losses, flags), ...input.notes.lines]) note(line);
       if (total === 0)
         note("the input has no keys; check the address and the prefix that it was read from");
       const isUnchecked = total === undefined && !flags.dryRun;
@@ -167,6 +174,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand({
         unit: input.unit,
       };
       await (flags.dryRun ? rehearse : write)(job, flags, context);
+      refuseLosses(losses, flags, "Nothing was imported");
       const isKept = flags.dryRun || review === undefined || confirmKept(review, context);
       return isKept ? "ok" : "conditionFailed";
     } finally {

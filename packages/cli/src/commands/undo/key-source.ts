@@ -20,8 +20,8 @@ export interface KeySource extends Pick<Client, "revisionAt"> {
     from: number | undefined,
     until: number | undefined,
   ): AsyncIterable<RevisionChanges>;
-  /** Whether the keys of this session of Consul are known to outlast it. */
-  releasesKeys(holder: string): Promise<boolean>;
+  /** Whether the keys of this session of Consul are known to outlast it. Undefined if the client may not see it. */
+  releasesKeys(holder: string): Promise<boolean | undefined>;
 }
 
 export function clusterSource(client: Client): KeySource {
@@ -58,20 +58,21 @@ export function clusterSource(client: Client): KeySource {
         .show(String(BigInt(`0x${holder.replaceAll("-", "").slice(0, 16)}`)), { limit: 1 })
         .then(
           ({ consulSession }) => consulSession?.behavior === "release",
-          (thrown: unknown) =>
-            /^(not_found|permission_denied)$/.test(CaucusError.from(thrown).code)
-              ? false
-              : Promise.reject(thrown),
+          (thrown: unknown) => {
+            const { code } = CaucusError.from(thrown);
+            if (code === "permission_denied") return undefined;
+            return code === "not_found" ? false : Promise.reject(thrown);
+          },
         ),
   };
 }
 
-/** Whether a key stays until somebody deletes it. */
-export type Lasting = (entry: ListEntry) => boolean | Promise<boolean>;
+/** Whether a key stays until somebody deletes it. Undefined if the client may not know. */
+export type Lasting = (entry: ListEntry) => boolean | Promise<boolean | undefined>;
 
-/** A session that has ended since the revision, or that the client may not see, may be one that deletes its keys. */
+/** A session that has ended since the revision may be one that deletes its keys. */
 export function lastingOf(source: KeySource): Lasting {
-  const releases = new Map<string, Promise<boolean>>();
+  const releases = new Map<string, Promise<boolean | undefined>>();
   return ({ holder, lease }) => {
     if (holder === undefined || lease !== undefined) return lease === undefined;
     if (!releases.has(holder)) releases.set(holder, source.releasesKeys(holder));

@@ -1,5 +1,7 @@
 /** What a revert does about each key that differs from its past. */
+
 import type { TxnOperationBody } from "@caucus/api";
+import { isFlagOfLock } from "@caucus/base/internal";
 import type { ListEntry } from "@caucus/client";
 import { type Difference, type KeyName, keyText, transitionText } from "./differences.ts";
 import type { Lasting } from "./key-source.ts";
@@ -19,12 +21,6 @@ export interface Step extends KeyName {
   readonly kubernetesRoot?: string | undefined;
 }
 
-/** Consul's clients mark locks and semaphores so. A semaphore's key lists its holders, but has none itself. */
-const LOCK_FLAGS: readonly (string | undefined)[] = [
-  `${0x2ddccbc058a50c18n}`,
-  `${0xe0f69a2baa414de0n}`,
-];
-
 /** Undefined if only a holder has gone, which no revert brings back. */
 export async function stepOf(
   { after: present, before: past, key, keyEncoding }: Difference,
@@ -32,7 +28,7 @@ export async function stepOf(
 ): Promise<Step | undefined> {
   const seen = { key, keyEncoding, modRevision: present?.modRevision ?? 0 };
   const put = past && { value: past.value, encoding: past.encoding, flags: past.flags };
-  const wasPermanent = past !== undefined && !isLock(past) && (await lasts.past(past));
+  const wasPermanent = past !== undefined && !isFlagOfLock(past.flags) && (await lasts.past(past));
   const why = whyLeft(present, "has") ?? (wasPermanent ? undefined : whyLeft(past, "had"));
   if (why !== undefined) {
     const isIntact = present && hasValue(present, put) && (await lasts.present(present));
@@ -84,11 +80,7 @@ export function hasValue(entry: ListEntry | undefined, put: Step["put"]): boolea
 function whyLeft(entry: ListEntry | undefined, verb: string): string | undefined {
   if (entry?.lease !== undefined) return `it ${verb} a lease`;
   if (entry?.holder !== undefined) return `it ${verb} a session of Consul as its holder`;
-  return entry && isLock(entry) ? `it ${verb} the flags of a lock of Consul` : undefined;
-}
-
-function isLock({ flags }: ListEntry): boolean {
-  return LOCK_FLAGS.includes(flags);
+  return isFlagOfLock(entry?.flags) ? `it ${verb} the flags of a lock of Consul` : undefined;
 }
 
 export function valueOfStep({ put }: Step): Buffer | undefined {

@@ -1,6 +1,8 @@
+/** Tests paste the manual's own blocks. As at a reader's prompt, the shell itself stops at no failure. */
 import assert from "node:assert/strict";
 import { CAUCUS_BIN } from "@caucus/cli/internal";
-import { run, textOf } from "../testing/programs.ts";
+import { installed } from "@caucus/cli/testing";
+import { run, textOf } from "./programs.ts";
 
 /** The blocks of commands below a heading of a page in `docs`, up to the next heading. */
 export function recipesOf(page: string, heading: string): readonly string[] {
@@ -11,10 +13,9 @@ export function recipesOf(page: string, heading: string): readonly string[] {
   return recipes;
 }
 
-/** Runs the first of those blocks in `folder`, and answers each question with y. */
-export function runRecipe(
-  page: string,
-  heading: string,
+/** Runs a block in `folder`, and answers each question of `caucus` with y. */
+export function paste(
+  block: string | undefined,
   folder: string,
   variables: Readonly<Record<string, string | number>>,
 ): Promise<string> {
@@ -22,7 +23,18 @@ export function runRecipe(
     'exec 2>&1; cd "$0"; export XDG_STATE_HOME=$0 CAUCUS_TIMEOUT_MS=60000',
     ...Object.entries(variables).map(([name, value]) => `export ${name}=${value}`),
     `caucus() { "${process.execPath}" "${CAUCUS_BIN}" "$@" <<<y; }`,
-    recipesOf(page, heading)[0],
+    `consul() { "${installed("consul")}" "$@"; }`,
+    block ?? assert.fail("the page has no such block"),
   ];
-  return run("bash", "-eo", "pipefail", "-c", script.join("\n"), folder);
+  return run("bash", "-c", script.join("\n"), folder);
+}
+
+/** Pastes the first block below a heading. */
+export function runRecipe(
+  page: string,
+  heading: string,
+  folder: string,
+  variables: Readonly<Record<string, string | number>>,
+): Promise<string> {
+  return paste(recipesOf(page, heading)[0], folder, variables);
 }
