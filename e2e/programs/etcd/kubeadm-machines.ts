@@ -1,4 +1,4 @@
-/** Machines for kubeadm. Each has its own /etc, /var/lib and /root, and all share a network that has only loopback. */
+/** Machines for kubeadm. Each has its own /etc, /var/lib, /root and loopback, and a link only to the others. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { CAUCUS_BIN } from "@caucus/cli/internal";
@@ -21,7 +21,7 @@ export class Machine {
     [this.#stage, this.#holder, this.#folder, this.profile] = [stage, holder, folder, profile];
   }
 
-  /** It has the address 10.0.0.ID. The first machine makes the network. */
+  /** It has the address 10.0.0.ID. The first machine has the bridge. */
   static async start(stage: Stage, id: number, first?: Machine): Promise<Machine> {
     const folder = join(stage.folder, `machine-${id}`);
     const bin = join(folder, "bin");
@@ -34,15 +34,22 @@ export class Machine {
       `cd "${folder}"; PATH=$PATH:/usr/sbin:/sbin; mkdir etc lib root`,
       "cp -a /etc/passwd /etc/group /etc/hosts /etc/alternatives /etc/ld.so.cache etc",
       "mount --bind etc /etc; mount --bind lib /var/lib; mount --bind root /root",
-      `hostname machine-${id}; ip link set lo up; ip address add 10.0.0.${id}/32 dev lo`,
-      // kubeadm demands a default route, and takes its address for that of the machine.
-      "ip route replace default via 10.0.0.1 dev lo",
+      // etcd has a disk of its own.
+      "mkdir /var/lib/etcd disk disk/lost+found; mount --bind disk /var/lib/etcd",
+      `hostname machine-${id}; ip link set lo up`,
+      ...(first
+        ? [
+            `ip link add name lan type veth peer name to-${id} netns ${first.#holder.pid}`,
+            `nsenter ${first.#entering("--net").join(" ")} ip link set to-${id} master lan up`,
+          ]
+        : ["ip link add name lan type bridge"]),
+      `ip address add 10.0.0.${id}/24 dev lan; ip link set lan up`,
+      // Unless it is told another, kubeadm takes the address of the default route for that of the machine.
+      `ip link add name wan type bridge; ip address add 10.9.9.${id}/24 dev wan; ip link set wan up`,
+      "ip route add default via 10.9.9.254",
       "echo ready; exec sleep infinity",
     ].join("\n");
-    const own = ["--mount", "--uts", "bash", "-ec", setUp];
-    const holder = first
-      ? stage.start("nsenter", [...first.#entering("--net"), "unshare", ...own])
-      : stage.start("unshare", ["--net", ...own]);
+    const holder = stage.start("unshare", ["--net", "--mount", "--uts", "bash", "-ec", setUp]);
     await holder.saw(/ready/);
     const path = [bin, dirname(installed("kubeadm") ?? ""), "$PATH"].join(":");
     return new Machine(stage, holder, folder, [
@@ -60,6 +67,7 @@ export class Machine {
     return this.#stage.start("nsenter", this.#shell(`exec ${command.trim()}`));
   }
 
+  /** As at a prompt, the shell goes on after a failure, and only the last command decides. */
   run(commands: string): Promise<string> {
     return run("nsenter", ...this.#shell(commands));
   }
@@ -88,7 +96,7 @@ export class Machine {
   #shell(commands: string): string[] {
     const script = [...this.profile, commands].join("\n");
     const entering = this.#entering("--net", "--mount", "--uts");
-    return [...entering, "bash", "-ec", script];
+    return [...entering, "bash", "-c", script];
   }
 
   #entering(...namespaces: readonly string[]): string[] {

@@ -1,16 +1,17 @@
 /** Runs the commands of docs/guides/kubernetes.md, on the files that kubeadm writes. */
 import assert from "node:assert/strict";
-import { cpSync, readFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import type { CaucusProcess } from "@caucus/cli/testing";
 import { finish, hasSaid } from "../../etcd/following.ts";
 import { needsRoot } from "../../testing/programs.ts";
-import { recipesOf } from "../recipes.ts";
+import { recipesOf } from "../../testing/recipes.ts";
 import { START_MS_MAX, stop, withPrograms } from "../stage.ts";
 import { Machine } from "./kubeadm-machines.ts";
 
 const PROGRAMS = [
+  "curl",
   "etcd",
   "etcdctl",
   "kubeadm",
@@ -62,10 +63,33 @@ async function assertRenews(plane: Machine): Promise<void> {
   const serial = "openssl x509 -noout -serial";
   const served = `openssl s_client -connect 10.0.0.1:2379 </dev/null 2>/dev/null | ${serial}`;
   const before = await plane.run(served);
+  const peer = await plane.run(`${serial} -in $PKI/peer.crt`);
   await plane.run("kubeadm certs renew all --config /etc/caucus/external.yaml");
-  assert.equal(await plane.run(`${serial} -in $PKI/server.crt`), before);
-  await plane.run(stepsOf("Renew the certificates")());
+  assert.equal(await plane.run(`${serial} -in $PKI/peer.crt`), peer);
+  // As after three upgrades.
+  const old = `v1.${Number((await plane.run("kubeadm version -o short")).split(".")[1]) - 3}.0`;
+  await plane.run(
+    `sed -i 's/^kubernetesVersion:.*/kubernetesVersion: ${old}/' /etc/caucus/{stacked,member}.yaml`,
+  );
+  for (const block of recipesOf("guides/kubernetes.md", "Renew the certificates"))
+    await plane.run(block);
+  assert.notEqual(await plane.run(`${serial} -in $PKI/peer.crt`), peer);
   await eventually("the new certificate", async () => (await plane.run(served)) !== before);
+}
+
+async function assertKeepsJobs(plane: Machine): Promise<void> {
+  for (const name of ["healthcheck-client", "server"]) {
+    const files = `--cacert $PKI/ca.crt --cert $PKI/${name}.crt --key $PKI/${name}.key`;
+    await plane.run(
+      `etcdctl --endpoints https://127.0.0.1:2379 ${files} snapshot save nightly && caucus backup verify nightly`,
+    );
+  }
+  assert.match(
+    await plane.run(
+      "curl -fsS -H 'Accept: text/plain;version=0.0.4' http://127.0.0.1:2381/metrics",
+    ),
+    /^etcd_server_has_leader/m,
+  );
 }
 
 const OBJECTS = "kubectl get namespaces,secrets,clusterroles,configmaps -A -o json";
@@ -74,14 +98,14 @@ const KUBEADM_CONFIG = "kubectl -n kube-system get configmap kubeadm-config -o y
 /** Returns the members. */
 async function moveThere(plane: Machine, others: readonly Machine[], step: () => string) {
   const before = await plane.run(OBJECTS);
-  await plane.run(step());
-  const issue = step();
-  for (const machine of others) {
-    for (const path of ["caucus", "kubernetes/pki/etcd/ca.crt", "kubernetes/pki/etcd/ca.key"])
-      cpSync(plane.etc(path), machine.etc(path), { recursive: true });
-    // These machines share the default route, so they must be told their addresses.
-    await machine.run(`${issue.trim()} --config init.yaml`);
-  }
+  const [prepare, issue] = [step(), step()];
+  await plane.run(prepare);
+  const secret = readFileSync(plane.etc("caucus/secret"));
+  await assert.rejects(plane.run(prepare));
+  assert.deepEqual(readFileSync(plane.etc("caucus/secret")), secret);
+  for (const machine of others)
+    cpSync(plane.etc("caucus"), machine.etc("caucus"), { recursive: true });
+  for (const machine of [plane, ...others]) await machine.run(issue);
   const importing = plane.start(step());
   await hasSaid(importing, /The copy is complete/);
   await plane.run(step());
@@ -90,6 +114,8 @@ async function moveThere(plane: Machine, others: readonly Machine[], step: () =>
   await plane.run(step());
   await plane.syncPods();
   const [node, role] = [step(), step()];
+  // kubeadm reset deletes this folder.
+  assert.doesNotMatch(node, /\$PKI|\/etc\/kubernetes/);
   const members = [plane, ...others].map((machine) => machine.start(node));
   plane.profile.push("export CAUCUS_TIMEOUT_MS=60000");
   const hasVoters = async () => (await plane.run(role)).match(/voter/g)?.length === 3;
@@ -105,20 +131,28 @@ async function moveThere(plane: Machine, others: readonly Machine[], step: () =>
 async function moveBack(plane: Machine, members: readonly CaucusProcess[]): Promise<void> {
   const step = stepsOf("Go back to etcd");
   const [stopApiServer, exporting] = [step(), step()];
-  await assert.rejects(plane.run(exporting), /WRITTEN TO.*Nothing was saved/);
+  await assert.rejects(plane.run(exporting), /WRITTEN TO.*Nothing was saved/s);
   const before = await plane.run(OBJECTS);
   await plane.run(stopApiServer);
   await plane.syncPods();
   const [, token] = /--initial-cluster-token (\S+)/.exec(await plane.run(exporting)) ?? [];
-  await Promise.all(members.map(stop));
-  // Whoever forgets the restore gets no etcd, and not an empty one.
-  assert.equal((await plane.startPod(plane.etc("caucus/etcd.yaml")).ended).code, 1);
+  // A store of a gigabyte would get this flag.
+  await plane.run("sed -i 's/^  etcd .*/& --quota-backend-bytes 3221225472/' etcd.txt");
   const names = `NAME=machine-1 PEERS=machine-1=https://$IP:2380 TOKEN=${token}`;
-  await plane.run(`rm -r /var/lib/etcd; ${names}\n${step()}`);
+  const [restore, startPods] = [`${names}\n${step()}`, step()];
+  await Promise.all(members.map(stop));
+  // Whoever forgets the restore gets no etcd, and not an empty one, nor the old one.
+  assert.equal((await plane.startPod(plane.etc("caucus/etcd.yaml")).ended).code, 1);
+  for (const block of [restore, startPods]) await assert.rejects(plane.run(block));
+  assert.deepEqual(readdirSync(plane.etc("kubernetes/manifests")), []);
+  await plane.run(`rm -r /var/lib/etcd/member\n${restore}`);
+  await plane.run(startPods);
   await isReady(plane);
   assert.equal(await plane.run(OBJECTS), before);
   await plane.run(step());
   assert.match(await plane.run(KUBEADM_CONFIG), /etcd:\n +local:/);
+  const metrics = await plane.run("curl -fsS http://127.0.0.1:2381/metrics");
+  assert.match(metrics, /^etcd_server_quota_backend_bytes 3.221225472e\+09$/m);
 }
 
 test(
@@ -146,6 +180,7 @@ test(
     assert.deepEqual(certificate(), original);
     await assert.rejects(plane.run(`${ETCDCTL} put other 1`), /permission denied/);
     await assertRenews(plane);
+    await assertKeepsJobs(plane);
     const renewed = certificate();
     await plane.run(`${stepsOf("Back up")()} caucus backup verify kubernetes.backup`);
 

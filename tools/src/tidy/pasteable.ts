@@ -1,18 +1,7 @@
 import type { Problem, Repository } from "./repository.ts";
+import { type Block, blocksOf, problemAt, SHELL, type Views, viewsOf } from "./shell-blocks.ts";
 
-const BLOCK = /^ *(```|~~~)(.*)\n([\s\S]*?)^ *\1$/gm;
-/** The whole line after the fence. So `sh script`, which marks the content of a file, is not checked. */
-const SHELL = /^(sh|bash|zsh|shell)$/;
 const TRANSCRIPT = /^(console|shell-session)$/;
-
-/** Three views of a block, all of the same length. `_` replaces each character that a view hides. */
-interface Views {
-  readonly whole: string;
-  /** Hides escaped characters, and what is in single quotes. */
-  readonly expanded: string;
-  /** Also hides what is in double quotes, except for the commands in `$(…)`. */
-  readonly unquoted: string;
-}
 
 const TRAPS: readonly (readonly [view: keyof Views, pattern: RegExp, message: string])[] = [
   ["unquoted", /(?<![^\s;&|(])#/g, "zsh has no comments at its prompt: explain it in the text"],
@@ -48,55 +37,23 @@ const TRAPS: readonly (readonly [view: keyof Views, pattern: RegExp, message: st
 
 /** Each block of commands can be pasted into bash, and into an interactive zsh with its default options. */
 export function pasteable(repository: Repository): Problem[] {
-  return repository.withEnding(".md").flatMap((path) => {
-    const text = repository.text(path) ?? "";
-    return [...text.matchAll(BLOCK)].flatMap(({ 2: language = "", 3: block = "", index }) => {
-      const line = lineAt(text, index);
-      if (TRANSCRIPT.test(language)) {
-        const message = "put the commands in a block of sh, and their output in one of text";
-        return [{ path, line, message }];
-      }
-      return SHELL.test(language) ? checkBlock(path, line, block) : [];
-    });
+  return blocksOf(repository).flatMap((block) => {
+    const { language, line, path } = block;
+    if (TRANSCRIPT.test(language)) {
+      const message = "put the commands in a block of sh, and their output in one of text";
+      return [{ path, line, message }];
+    }
+    return SHELL.test(language) ? checkBlock(block) : [];
   });
 }
 
-function checkBlock(path: string, fenceLine: number, block: string): Problem[] {
-  const views = viewsOf(block);
+function checkBlock(block: Block): Problem[] {
+  const { line, path, text } = block;
+  const views = viewsOf(text);
   const problems: Problem[] = TRAPS.flatMap(([view, pattern, message]) =>
-    [...views[view].matchAll(pattern)].map(({ index }) => ({
-      path,
-      line: fenceLine + lineAt(block, index),
-      message,
-    })),
+    [...views[view].matchAll(pattern)].map(({ index }) => problemAt(block, index, message)),
   );
   if (views.isOpen && problems.length === 0)
-    return [{ path, line: fenceLine, message: "a quote or a parenthesis is never closed" }];
+    return [{ path, line, message: "a quote or a parenthesis is never closed" }];
   return problems;
-}
-
-function viewsOf(block: string): Views & { readonly isOpen: boolean } {
-  const open: string[] = [];
-  let expanded = "";
-  let unquoted = "";
-  let isEscaped = false;
-  for (const character of block.split("")) {
-    const inside = open.at(-1);
-    const isLiteral: boolean = isEscaped || inside === "'";
-    if (isLiteral) {
-      if (!isEscaped && character === "'") open.pop();
-    } else if (inside === '"') {
-      if (character === '"') open.pop();
-      else if (character === "(" && expanded.endsWith("$")) open.push(character);
-    } else if (`"'(`.includes(character)) open.push(character);
-    else if (character === ")") open.pop();
-    isEscaped = !isLiteral && character === "\\";
-    expanded += isLiteral ? "_" : character;
-    unquoted += isLiteral || inside === '"' ? "_" : character;
-  }
-  return { whole: block, expanded, unquoted, isOpen: open.length > 0 };
-}
-
-function lineAt(text: string, index: number): number {
-  return text.slice(0, index).split("\n").length;
 }

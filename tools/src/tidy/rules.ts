@@ -12,6 +12,7 @@ import { layers } from "./layers.ts";
 import { manifests } from "./manifests.ts";
 import { markdown } from "./markdown.ts";
 import { pasteable } from "./pasteable.ts";
+import { recipes } from "./recipes.ts";
 import type { Rule } from "./repository.ts";
 import { staleOutput } from "./stale-output.ts";
 
@@ -30,6 +31,7 @@ export const RULES: readonly (readonly [name: string, rule: Rule])[] = [
   ["manifests", manifests],
   ["markdown", markdown],
   ["pasteable", pasteable],
+  ["recipes", recipes],
   ["ancestors", ancestors],
   ["stale-output", staleOutput],
 ];
