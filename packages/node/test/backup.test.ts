@@ -40,40 +40,38 @@ async function refill(
 }
 
 describe("a backup", CONCURRENTLY, () => {
-  it("N140, N141: has one revision, and fails on a member whose keys are damaged", () =>
-    withNodes(3, async (nodes) => {
-      const [good, , bad] = nodes;
-      const storage = bad.disk.open();
-      const join = nodes.map(({ address }) => address);
-      await Promise.all(
-        nodes.map((node) => node.start({ join }, node === bad ? storage : undefined)),
-      );
-      await Promise.all(nodes.map(isReady));
-      for (const key of ["a", "b", "c"]) await put(good, key, "x".repeat(VALUE_BYTES_MAX));
-      const { digest, keys } = await summaryOf(bad);
-      const open = [await good.node.backups.open(), await good.node.backups.open()];
-      await assert.rejects(good.node.backups.open(), /at most 2 backups at once/);
-      for (const key of ["b", "z"]) await put(good, key, "later");
-      for (const { bytes } of open) {
-        const read = await readBackup(bytes);
-        assert.deepEqual(
-          [keys, read.digest, read.comparedWith.length, read.notCompared],
-          [3, digest, 1, undefined],
+  for (const damage of ["altered", "missing"])
+    it(`N140, N141, N94: has one revision, and ends a member with a key that is ${damage}`, () =>
+      withNodes(3, async (nodes) => {
+        const [good, , bad] = nodes;
+        const storage = bad.disk.open();
+        const join = nodes.map(({ address }) => address);
+        await Promise.all(
+          nodes.map((node) => node.start({ join }, node === bad ? storage : undefined)),
         );
-      }
+        await Promise.all(nodes.map(isReady));
+        for (const key of ["a", "b", "c"]) await put(good, key, "x".repeat(VALUE_BYTES_MAX));
+        const { digest, keys } = await summaryOf(bad);
+        const open = [await good.node.backups.open(), await good.node.backups.open()];
+        await assert.rejects(good.node.backups.open(), /at most 2 backups at once/);
+        for (const key of ["b", "z"]) await put(good, key, "later");
+        for (const { bytes } of open) {
+          const read = await readBackup(bytes);
+          assert.deepEqual(
+            [keys, read.digest, read.comparedWith.length, read.notCompared],
+            [3, digest, 1, undefined],
+          );
+        }
 
-      await get(bad, "z");
-      const key = Buffer.from("dz");
-      const altered = Buffer.concat([storage.stateStore.get(key) as Uint8Array, Buffer.of(1)]);
-      for (const value of [altered, undefined]) {
-        storage.stateStore.write([{ key, value }]);
+        await get(bad, "z");
+        const key = Buffer.from("dz");
+        const altered = Buffer.concat([storage.stateStore.get(key) as Uint8Array, Buffer.of(1)]);
+        storage.stateStore.write([{ key, value: damage === "altered" ? altered : undefined }]);
         await put(bad, "a", "after the damage");
-        await assert.rejects(summaryOf(bad), /keys of node 3 .* differ from those of node . and ./);
-        assert.ok(bad.node.metrics.counts().isDataSuspect);
-        await saysWhy(bad, /the data of nodes? .*3.* differs/);
         assert.equal((await summaryOf(good)).comparedWith.at(-1), 2);
-      }
-    }));
+        await assert.rejects(summaryOf(bad), /of node 3 .*differs? from (those|that) of node/);
+        assert.equal((await bad.node.ended).kind, "poisoned");
+      }));
 
   it("N140: waits for a snapshot that has what was acknowledged", () =>
     withNodes(1, async ([node]) => {

@@ -87,6 +87,8 @@ export async function tryTransfers(world: NodesCluster): Promise<void> {
       .call(TIMEOUT_MS, (service) => service.transferLeadership(undefined))
       .catch(() => {});
     void renewed.renew(first, TIMEOUT_MS);
+    // A reign counts from its first commit, which a read waits for.
+    await first.call(TIMEOUT_MS, (service) => service.history()).catch(() => {});
     await new Promise<void>((resolve) => void scheduler.after(reignMs, resolve));
   }
   const reigns = `${reignsMax} reigns of ${reignMs} ms`;
