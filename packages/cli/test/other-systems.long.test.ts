@@ -39,25 +39,19 @@ function startOn(system: string, folder: string, ...argv: readonly string[]): Ca
   return startProgram(process.execPath, ["-r", join(folder, "system.cjs"), CAUCUS_BIN, ...argv]);
 }
 
-test("on macOS, a new directory gets LMDB, and one of RocksDB opens with a warning", async (t) => {
+test("on macOS, a new directory gets LMDB, and one of RocksDB opens", async (t) => {
   const folder = scratchFolder(t);
   await using fresh = startOn(MACOS, folder, ...(await singleNode(join(folder, "new"))).argv);
   await fresh.saw(/"storage":"lmdb"/);
-  assert.doesNotMatch(fresh.printed(), /power loss/);
   const { address, argv } = await singleNode(join(folder, "old"));
   for (const storage of ["rocksdb", "auto"]) {
     await using node = startOn(MACOS, folder, ...argv, `--storage=${storage}`);
-    await node.saw(
-      /"level":40.*a power loss can take them; change to LMDB.*its last commit.*"storage":"rocksdb"/s,
-    );
+    await node.saw(/"storage":"rocksdb"/);
     await eventually(
       "it is ready",
       async () => (await ask({ apiAddress: address }, "/readyz")).status === 200,
     );
-    assert.match((await runCommand(["doctor", `--endpoint=${address}`])).out, /power loss/);
   }
-  await using doctor = startOn(MACOS, folder, "doctor", `--data-dir=${join(folder, "old")}`);
-  await doctor.saw(/power loss/);
 });
 
 test("[::] serves clients of IPv4 under their usual address, also on a system without IPv6", async (t) => {

@@ -30,7 +30,7 @@ import { AGENT_NOTICE } from "@caucus/node";
 import { tuneCompiler } from "./compiler-tiers.ts";
 import { keepGivenFiles } from "./given-files.ts";
 import { runGossipDemo } from "./gossip-demo.ts";
-import { runtimeWarnings } from "./machine/engine-warnings.ts";
+import { runtimeWarnings } from "./machine/runtime-warnings.ts";
 import { resolveAgentSettings, resolveMemberSettings } from "./options/member-settings.ts";
 import { planMemory } from "./options/memory-plan.ts";
 import {

@@ -7,7 +7,6 @@ import { createHttpServer, type HttpServerOptions } from "@caucus/http";
 import type { RunningNode } from "@caucus/node";
 import { Server } from "@caucus/server";
 import { type RegistryWithFiles, warningsOfFiles } from "./consul-directory.ts";
-import { engineWarnings } from "./machine/engine-warnings.ts";
 import { OpenFilesWatch } from "./open-files-watch.ts";
 import type { DnsSettings } from "./options/dns-schema.ts";
 import { startDns } from "./start-dns.ts";
@@ -34,12 +33,7 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
   const { connectionsMax: clientsMax, logger } = options;
   const address = addressOf("HTTP", api);
   let files: OpenFilesWatch | undefined;
-  const ofEngine = engineWarnings(node?.service.status().storage).map(
-    ({ advice, text }) => `${text}; ${advice}`,
-  );
-  for (const warning of ofEngine) logger.warn(warning);
   const warnings = (): readonly string[] => [
-    ...ofEngine,
     ...(options.warnings?.() ?? []),
     ...(files?.warnings() ?? []),
     ...warningsOfFiles(options.registry?.files?.()),

@@ -33,6 +33,13 @@ const FLUSHES = {
   },
 } as const;
 
+/** The engines are loaded first, so that they are those of this machine. */
+const MACOS = `
+  const load = require("node:module").createRequire(${JSON.stringify(WRITER_PROGRAM)});
+  for (const name of ["@nxtedition/rocksdb/binding.js", "lmdb"]) try { load(name) } catch {}
+  if (require("node:worker_threads").isMainThread)
+    Object.defineProperty(process, "platform", { value: "darwin" });`;
+
 for (const engine of ENGINES) {
   const skip = whyNoTrace(engine);
   // SIGKILL does not affect the page cache, so kill.test.ts would pass even without any fsync.
@@ -45,6 +52,16 @@ for (const engine of ENGINES) {
     } finally {
       await directory.remove();
     }
+  });
+
+  test(`S3: on an imitation of macOS, ${engine} has the drive's cache emptied after each batch`, {
+    skip,
+  }, async (t) => {
+    const directory = await temporaryDirectory();
+    t.after(directory.remove);
+    const preload = join(directory.path, "macos.cjs");
+    await writeFile(preload, MACOS);
+    await assertSynced(engine, WRITER_PROGRAM, directory.path, preload);
   });
 
   test(`a build of ${engine} with sync off fails that test`, { skip }, async () => {
@@ -64,7 +81,12 @@ for (const engine of ENGINES) {
  * Checks that every batch is fsynced. Each batch waits for the previous one, so they are never
  * written as a group.
  */
-async function assertSynced(engine: EngineName, program: string, directory: string): Promise<void> {
+async function assertSynced(
+  engine: EngineName,
+  program: string,
+  directory: string,
+  macos?: string,
+): Promise<void> {
   const trace = join(directory, "trace");
   const strace = [
     "-f",
@@ -75,7 +97,14 @@ async function assertSynced(engine: EngineName, program: string, directory: stri
     "-o",
     trace,
   ];
-  const node = [process.execPath, program, join(directory, "data"), engine, String(BATCHES)];
+  const node = [
+    process.execPath,
+    ...(macos ? ["-r", macos] : []),
+    program,
+    join(directory, "data"),
+    engine,
+    String(BATCHES),
+  ];
   const running = startProgram("strace", [...strace, ...node]);
   try {
     assert.equal(await running.ended, 0);
@@ -85,7 +114,8 @@ async function assertSynced(engine: EngineName, program: string, directory: stri
   const acked = running.lines.filter((line) => line.kind === "acked");
   assert.equal(acked.length, BATCHES);
   const calls = completedCalls(await readFile(trace, "utf8"));
-  const flush = FLUSHES[engine].calls;
+  // On macOS, only a sync by Node.js reaches beyond the drive's cache.
+  const flush = [...FLUSHES[engine].calls, ...(macos ? [SYNC_OF_FENCE] : [])];
   let [done, seen] = [0, 0];
   for (const call of calls) {
     if (flush[done]?.test(call)) done += 1;

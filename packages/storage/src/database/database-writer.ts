@@ -231,6 +231,7 @@ export function startWriterThread(
     engine: database.engine,
     handle: database.handle,
     fencePath,
+    hasWeakSync: process.platform === "darwin",
     bufferBytes,
     mailbox: mailbox.memory,
   };

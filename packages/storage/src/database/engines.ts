@@ -66,7 +66,7 @@ export async function chooseEngine(root: string, choice: EngineChoice): Promise<
   throw new CaucusError("conflict", `the ${holds}, so ${allowed}. ${change}`);
 }
 
-/** On macOS, only LMDB asks the drive to empty its cache (`F_FULLFSYNC`). */
+/** On macOS, only LMDB orders its own writes with `F_FULLFSYNC`. */
 function preferredEngines(): readonly EngineName[] {
   const isFitForRocks = process.platform !== "darwin" && missingFlags().length === 0;
   return isFitForRocks ? ["rocksdb", "lmdb"] : ["lmdb", "rocksdb"];

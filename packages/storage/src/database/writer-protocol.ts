@@ -9,6 +9,8 @@ export interface WriterStart {
   readonly handle: DatabaseHandle;
   readonly engine: EngineName;
   readonly fencePath: string;
+  /** Whether an engine's own fsync can leave a commit in the drive's cache. */
+  readonly hasWeakSync: boolean;
   readonly bufferBytes: number;
   /** The memory of a `WriterMailbox`. The reply to a request from there is only its `durationMs`. */
   readonly mailbox: SharedArrayBuffer;

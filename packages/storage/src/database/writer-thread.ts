@@ -68,6 +68,7 @@ function write(group: readonly GroupWriteRequest[]): { durable: boolean; duratio
     }
     startedMs = performance.now();
   }, synced);
+  if (synced && start.hasWeakSync) fence.flushDrive();
   const durationMs = performance.now() - startedMs;
   if (step !== undefined) fence.raise(step.tip, step.hardStateChanged);
   for (const { cleared } of group) {

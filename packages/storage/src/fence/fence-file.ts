@@ -41,6 +41,11 @@ export class FenceFile {
     if (sync) this.#sync();
   }
 
+  /** On macOS, Node.js syncs with `F_FULLFSYNC`, which empties the drive's cache for all of its files. */
+  flushDrive(): void {
+    this.#sync();
+  }
+
   close(): void {
     closeSync(this.#file);
   }

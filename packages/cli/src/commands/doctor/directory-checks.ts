@@ -4,12 +4,7 @@ import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
 import { deniedDirectory, ExitError, systemCode } from "@caucus/cli-base/internal";
-import {
-  engineWarnings,
-  MEMBER_FILES,
-  openFilesMax,
-  runtimeWarnings,
-} from "@caucus/daemon/internal/machine";
+import { MEMBER_FILES, openFilesMax, runtimeWarnings } from "@caucus/daemon/internal/machine";
 import {
   examineSpace,
   examineStorage,
@@ -90,8 +85,7 @@ async function checkDatabase(root: string): Promise<Record<string, Verdict[]>> {
     if (stateLevel > KNOWN_STATE_LEVEL)
       return { versions: [problem(text, "use a newer version of Caucus")] };
     const whole = `the log is whole up to index ${lastIndex} in term ${term}, and all ${records} records of the state can be read`;
-    const warnings = engineWarnings(engine).map(({ advice, text }) => warning(text, advice));
-    return { versions: [ok(text), ...warnings], restart: [ok(whole)] };
+    return { versions: [ok(text)], restart: [ok(whole)] };
   } catch (thrown) {
     const { code, reason } = CaucusError.from(thrown);
     if (reason !== "directory_in_use")
