@@ -143,3 +143,20 @@ describe("the flags of gossip-and-raft", () => {
     }
   });
 });
+
+it("refuses a variable's empty directory in place of the file's, but keeps to one with data", async () => {
+  const [ofFile, CAUCUS_DATA_DIR] = [join(directory, "volume"), join(directory, "image")];
+  const [file] = await writeConf("two", "node_id = 1", `data_dir = ${JSON.stringify(ofFile)}`);
+  const argv = ["--conf", file, "--disk-reserve-bytes=0"];
+  for (const command of [["node"], ["config", "show"]]) {
+    await using refused = startCaucus([...command, ...argv], { CAUCUS_DATA_DIR });
+    await eventually("its end", () => refused.end ?? /listening on/.test(refused.printed()));
+    assert.match(`${refused.end?.code} ${refused.printed()}`, /^2 .*CAUCUS_DATA_DIR.*two.toml:3/s);
+  }
+  for (const more of [["--data-dir", CAUCUS_DATA_DIR], []]) {
+    await using node = startCaucus(["node", ...argv, ...more], { CAUCUS_DATA_DIR });
+    await node.saw(/listening on/);
+  }
+  await using same = startCaucus(["config", "show", ...argv], { CAUCUS_DATA_DIR: `${ofFile}/` });
+  assert.equal((await same.ended).code, 0);
+});

@@ -42,6 +42,7 @@ import {
 } from "./options/node-schema.ts";
 import type { Addresses } from "./options/resolve-addresses.ts";
 import type { RunningMember, StartAgent, StartMember } from "./options/settings.ts";
+import { refuseTwoDirectories } from "./options/two-directories.ts";
 import { type Protection, startSecurity } from "./start-security.ts";
 import { createStartupMessages, type StartupMessages } from "./startup-messages.ts";
 
@@ -64,6 +65,7 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
     groups: NODE_GROUPS,
     check: checkNodeOptions,
     async run(given, context, _positionals, sources) {
+      refuseTwoDirectories(given, sources);
       const { sizes, sumMb, warning } = planMemory(given, sources);
       const flags = { ...given, memoryMb: sumMb, uncommittedBytesMax: sizes.uncommitted };
       setMemory(sizes);

@@ -18,6 +18,7 @@ import {
   type Sources,
   tableText,
 } from "@caucus/cli-base/internal";
+import { refuseTwoDirectories } from "@caucus/daemon/internal";
 import {
   checkNodeOptions,
   declaredServices,
@@ -90,6 +91,7 @@ async function runShow(
   _positionals: readonly string[],
   sources: Sources,
 ): Promise<ExitName> {
+  refuseTwoDirectories(flags, sources);
   const shown = settingsOf(flags, version, sources);
   stdout.write(flags.json ? jsonText({ settings: shown }) : readableText(shown));
   return "ok";
