@@ -199,6 +199,7 @@ const SECURED: Rows<Secured> = {
     const lines: string[] = [];
     await using _uncertified = await startNode({
       id: 3,
+      storage: "memory",
       join: [open.listen],
       secretFile,
       onLog: (line) => lines.push(line),

@@ -51,7 +51,13 @@ test("secure refuses a client without the token, and a node joins by the cluster
   const access = { endpoints: [`https://${nodes[0].address}`], transport: nodeTransport({ ca }) };
   await assert.rejects(createClient(access).get("k"), { code: "unauthenticated" });
   await createClient({ ...access, token }).write("k", "v");
-  await using node = await startNode({ id: 2, join: endpoints, seed: endpoints, secretFile });
+  await using node = await startNode({
+    id: 2,
+    join: endpoints,
+    seed: endpoints,
+    secretFile,
+    storage: "memory",
+  });
   await node.ready();
   assert.equal((await node.client.get("k"))?.value, "v");
   await using agent = await startNode({ seed: endpoints, secretFile });
@@ -78,7 +84,8 @@ test("a wrong option, or a node that can't start, rejects with its cause", async
     [{ tlsKeyFile: "key" }, /^node 1 can't start: (?!.*--).*tlsKeyFile/],
   ] as const)
     await assert.rejects(startCluster(options as object), { code: "invalid_argument", message });
-  await using node = await startNode({ id: 1, bootstrapExpect: 3 });
+  await assert.rejects(async () => (await startNode({ id: 1 })).stop(), /id needs dataDir/);
+  await using node = await startNode({ id: 1, bootstrapExpect: 3, storage: "memory" });
   await assert.rejects(node.ready({ timeoutMs: 1 }), /node 1 was not ready within 1 ms: ./);
   await assert.rejects(node.ready({ timeoutMs: "30s" as never }), /timeoutMs must be a number/);
   await assert.rejects(startNode({ secure: true } as object), /startCluster takes it/);

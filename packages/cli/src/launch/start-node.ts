@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { CaucusError } from "@caucus/base";
 import { PortBlock } from "@caucus/base/internal/ports";
 import { type ChildNode, launchNode, type NodeOwner, type StartNodeOptions } from "./child-node.ts";
 import { ScratchFolder } from "./scratch-folder.ts";
@@ -18,6 +19,11 @@ export async function startNode(given: StartNodeOptions & WaitOptions = {}): Pro
   const { signal, timeoutMs = Infinity, ...flags } = given;
   const { resolveOptions } = await import("./resolve-options.ts");
   const options: StartNodeOptions = resolveOptions(flags, ["timeoutMs", "signal"]);
+  if (options.id !== undefined && options.dataDir === undefined && options.storage !== "memory")
+    throw new CaucusError(
+      "invalid_argument",
+      'id needs dataDir, where the member keeps its data, or storage: "memory" if that may be lost',
+    );
   signal?.throwIfAborted();
   const { bootstrap, bootstrapExpect, join: others, seed } = options;
   const isAlone =
