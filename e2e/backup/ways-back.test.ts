@@ -1,9 +1,9 @@
 /** What leads back from an upgrade, or from the loss of all disks. */
 import assert from "node:assert/strict";
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
 import { runCommand, startCaucus } from "@caucus/cli/internal";
 import { clusterView, withCluster } from "@caucus/cli/testing";
 import { createClient } from "@caucus/client";
@@ -93,7 +93,7 @@ async function setLevel(directory: string, level: number): Promise<void> {
   await storage.close();
 }
 
-test("N262 N263: a failing command fails the backups; an empty cluster beside them warns", async () => {
+test("N262 N263: a failing command fails the backups; no empty cluster is created beside them", async () => {
   await using folder = await temporaryFolder();
   const [outage, backups] = [join(folder.path, "outage"), join(folder.path, "backups")];
   const command = `--backup-command=test -s "$BACKUP_FILE" && test ! -e "${outage}"`;
@@ -115,7 +115,23 @@ test("N262 N263: a failing command fails the backups; an empty cluster beside th
     await node.kill("SIGTERM");
     rmSync(outage);
     rmSync(node.dataDirectory, { recursive: true });
+    const argv = ["node", "--id=1", "--bootstrap", "--gossip-look-ms=0", ...flags];
+    await using refused = startCaucus([
+      ...argv,
+      `--listen=${node.apiAddress}`,
+      `--data-dir=${node.dataDirectory}`,
+    ]);
+    await eventually("its end", () => refused.end !== undefined);
+    assert.match(
+      `${refused.end?.code} ${refused.output().err}`,
+      /^7 .*no new cluster.*caucus-.*\.backup/,
+    );
+
+    // A directory that is mounted later can only be pointed out.
+    renameSync(backups, `${backups}.away`);
     await node.start();
+    await eventually("a new cluster's backup", () => readdirSync(backups).length > 0);
+    cpSync(`${backups}.away`, backups, { recursive: true });
     await eventually("the warning", async () => {
       assert.match(await doctor(), /warning +backup .*an earlier cluster.*\n.*restore caucus-/);
       assert.match(node.output, /backups of an earlier cluster/);
@@ -129,4 +145,23 @@ test("N262 N263: a failing command fails the backups; an empty cluster beside th
     await eventually("its first backup", () => /saved a backup/.test(node.output.slice(length)));
     assert.doesNotMatch(await doctor(), /an earlier cluster/);
   });
+});
+
+test("N263: backups at any founder stop a new cluster, also one by POST /api/init", async () => {
+  await using folder = await temporaryFolder();
+  const backups = join(folder.path, "backups");
+  mkdirSync(backups);
+  writeFileSync(join(backups, `caucus-${"a".repeat(32)}-20260101T000000Z-r5.backup`), "");
+  const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const argv = ["node", "--storage=memory", "--bootstrap-expect=2", "--gossip-look-ms=0"];
+  const ofTwo = ["--id=2", `--listen=${two}`, `--backup-dir=${backups}`];
+  await using second = startCaucus([...argv, ...ofTwo]);
+  await second.saw(/listening on/);
+  const init = await fetch(`http://${two}/api/init`, { method: "POST" });
+  assert.match(`${init.status} ${await init.text()}`, /^409 .*has backups/);
+  await using first = startCaucus([...argv, "--id=1", `--listen=${one}`, `--seed=${two}`]);
+  await first.saw(/has not promised to join: .*has backups/);
+  assert.doesNotMatch(first.printed(), /created the cluster/);
+  rmSync(backups, { recursive: true });
+  await first.saw(/created the cluster/);
 });

@@ -14,6 +14,7 @@ import { type RunningNode, refuseStrayFiles, startNode } from "@caucus/node";
 import { type RunningRegistry, startRegistry } from "@caucus/registry";
 import { JwtVerifier } from "@caucus/security";
 import { BackupSchedule } from "./backup/backup-schedule.ts";
+import { objectionOfBackups } from "./backup/earlier-backups.ts";
 import { withConsulDirectory } from "./consul-directory.ts";
 import { openFilesMax, RAISE_LIMIT, tableFilesLimit } from "./machine/open-files.ts";
 import { givenOfType } from "./options/node-schema.ts";
@@ -128,7 +129,10 @@ async function startNodeOf(
     // A new data directory may contain the files that options name.
     const named = givenOfType(settings.flags, "path").map(([, path]) => resolve(path));
     if (dataDirectory !== undefined) await refuseStrayFiles(dataDirectory, named);
-    return await startNode({ ...settings.node, security, tableFiles, gossip, logger });
+    const { backup } = settings;
+    const objectionToNewCluster = backup && (() => objectionOfBackups(backup.directory));
+    const more = { security, tableFiles, gossip, logger, objectionToNewCluster };
+    return await startNode({ ...settings.node, ...more });
   } catch (thrown) {
     throw startFailure(CaucusError.from(thrown), settings);
   }

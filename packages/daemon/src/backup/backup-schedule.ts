@@ -114,7 +114,7 @@ export class BackupSchedule {
     );
   }
 
-  /** After the loss of all disks, a cluster starts empty and ready. Only its backups show the loss. */
+  /** The founders of this cluster may not have seen the directory, or it was mounted later. */
   async #warnOfAbandoned(): Promise<void> {
     const { access, service } = this.#node;
     const { directory, everyMs } = this.#settings;

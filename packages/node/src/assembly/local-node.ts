@@ -73,6 +73,7 @@ export function openLocalNode(
     promises: new BootstrapPromises({
       ...context,
       adopted,
+      objection: config.objectionToNewCluster,
       dataDirectory: config.storage === "memory" ? undefined : dataDirectory,
     }),
     receipts: new ReceiptBook({

@@ -64,6 +64,8 @@ export interface NodeOptions extends Partially<NodeLimits>, DeprecatedNodeOption
    * `join`). The node with the lowest label creates it. At most 64. Default: create none.
    */
   readonly bootstrapExpect?: number | undefined;
+  /** @internal N263: why this node must not help to create a cluster now, if there is a reason. */
+  readonly objectionToNewCluster?: (() => Promise<string | undefined>) | undefined;
   /** Names what can fail together with this node. Autopilot spreads the voters over zones. Default: none. */
   readonly zone?: string | undefined;
   /** The node has all data, but never votes or creates a cluster. Default false. */
@@ -111,6 +113,8 @@ export interface NodeConfig extends NodeLimits {
   readonly join: readonly string[];
   readonly bootstrap: boolean;
   readonly bootstrapExpect: number | undefined;
+  /** @internal */
+  readonly objectionToNewCluster?: NodeOptions["objectionToNewCluster"];
   /** @internal */
   readonly placement?: Placement | undefined;
   /** @internal */
@@ -174,6 +178,7 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     join: options.join ?? [],
     bootstrap,
     bootstrapExpect,
+    objectionToNewCluster: options.objectionToNewCluster,
     placement: placementOf(options),
     handOverPauseMs: options.handOverPauseMs,
     ...numbers,

@@ -141,7 +141,7 @@ export class Bootstrap {
     const objection =
       cluster === undefined
         ? returnsTo === undefined
-          ? objectionOfPeers(view)
+          ? (objectionOfPeers(view) ?? (await this.#parts.promises.objection()))
           : describeReturn(returnsTo)
         : `this node can join cluster ${cluster} instead`;
     if (objection === undefined) return;
@@ -173,6 +173,11 @@ export class Bootstrap {
         await this.#join(step.cluster, step.addresses, step.isDiscovered);
         return;
       case "ask": {
+        const objection = await promises.objection();
+        if (objection !== undefined) {
+          const message = `this node creates no new cluster: ${objection}`;
+          throw new CaucusError("conflict", message, { reason: "refused_by_cluster" });
+        }
         promises.stopJoining();
         this.#formation = { kind: "creating", voters: step.members.length };
         const promise = { asker: self.key, cluster: newIdentity(), members: step.members };

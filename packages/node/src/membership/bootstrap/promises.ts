@@ -27,6 +27,7 @@ import {
 export interface BootstrapPromisesParts extends Pick<NodeContext, "identity" | "logger" | "self"> {
   /** Called once the node durably belongs to the cluster, to start Raft in it. */
   readonly adopted: (cluster: ClusterId) => void;
+  readonly objection?: (() => Promise<string | undefined>) | undefined;
   /** Undefined if the node keeps its data in memory. */
   readonly dataDirectory?: string | undefined;
 }
@@ -75,6 +76,11 @@ export class BootstrapPromises {
     });
   }
 
+  /** N263: why this node must not be a founder of a new cluster now. */
+  async objection(): Promise<string | undefined> {
+    return this.cluster === undefined ? await this.#parts.objection?.() : undefined;
+  }
+
   /** Handles a request from another node for this node's promise. */
   prepare(request: BootstrapPromise): Promise<PromiseReply> {
     return this.#alone(async () => {
@@ -83,7 +89,7 @@ export class BootstrapPromises {
       const { returnsTo } = this.memory;
       const problem =
         returnsTo === undefined || returnsTo === request.cluster
-          ? this.#problemWith(request)
+          ? (this.#problemWith(request) ?? (await this.objection()))
           : describeReturn(returnsTo);
       if (problem !== undefined) return { kind: "refused", message: problem };
       if (readPromise(identity)?.cluster !== request.cluster) {
