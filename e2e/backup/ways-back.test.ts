@@ -1,9 +1,19 @@
 /** What leads back from an upgrade, or from the loss of all disks. */
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, join } from "node:path";
 import { test } from "node:test";
+import { gzipSync } from "node:zlib";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { type ChildNode, startNode } from "@caucus/cli";
 import { runCommand, startCaucus } from "@caucus/cli/internal";
 import { clusterView, withCluster } from "@caucus/cli/testing";
 import { createClient } from "@caucus/client";
@@ -164,4 +174,35 @@ test("N263: backups at any founder stop a new cluster, also one by POST /api/ini
   assert.doesNotMatch(first.printed(), /created the cluster/);
   rmSync(backups, { recursive: true });
   await first.saw(/created the cluster/);
+});
+
+test("caucus backup replaces any file but a backup of an unrelated cluster", async () => {
+  await using folder = await temporaryFolder();
+  const [file, data] = [join(folder.path, "today.backup"), join(folder.path, "restored")];
+  const save = (node: ChildNode, to = file) => printed("backup", to, `--endpoint=${node.endpoint}`);
+  await using old = await startNode({ storage: "memory" });
+  await using empty = await startNode({ storage: "memory" });
+  await Promise.all([old.ready(), empty.ready()]);
+  await old.client.write("k", "v");
+  writeFileSync(file, "no backup");
+  for (let round = 0; round < 2; round++) assert.match(await save(old), /^0 /);
+
+  const good = readFileSync(file);
+  const others = {
+    gzipped: gzipSync(good),
+    newer: Buffer.from("caucus-backup-9".padEnd(99, "\n")),
+  };
+  for (const [name, bytes] of Object.entries({ plain: good, ...others })) {
+    const path = join(folder.path, name);
+    writeFileSync(path, bytes);
+    assert.match(await save(empty, path), /^7 .*(another cluster|newer).*move it away/s, name);
+    assert.deepEqual(readFileSync(path), bytes);
+  }
+  assert.equal(readdirSync(folder.path).length, 4);
+
+  assert.match(await printed("restore", file, "--data-dir", data, "--id=1"), /^0 /);
+  await using restored = await startNode({ dataDir: data, diskReserveBytes: 2 ** 24 });
+  await restored.ready();
+  assert.match(await save(restored), /^0 /);
+  assert.match(await save(old), /^7 /);
 });

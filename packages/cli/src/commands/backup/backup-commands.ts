@@ -92,7 +92,7 @@ export const BACKUP_COMMAND: CliCommand = defineCommand({
   summary: "saves a backup of a running cluster",
   about: [
     "Saves keys, leases, locks, services, permissions and policies as they were at one revision, including every write acknowledged before. The node compares the keys with a second member. You need the permission backup.",
-    "FILE is replaced only by a complete, verified backup; otherwise the command fails. The timeout limits the wait for the backup to begin. A large deletion can delay that, so with the default timeout the command also waits up to five minutes for one to end.",
+    "FILE is replaced only by a complete, verified backup, and not if it is a backup of another cluster from which this one was not restored; otherwise the command fails. The timeout limits the wait for the backup to begin. A large deletion can delay that, so with the default timeout the command also waits up to five minutes for one to end.",
     "See also caucus backup verify, show and status, and caucus restore.",
   ],
   positionals: [{ name: "FILE", doc: "Where to save the backup, or - for standard output." }],
