@@ -147,6 +147,26 @@ test("N108: a list keeps its revision from page to page, and no longer", async (
   await as(token).refuses(410, /compacted/, next("b"));
 });
 
+test("N108: a long list of an earlier revision is judged to its last key", async () => {
+  for (let batch = 0; batch < 50; batch++) {
+    const sets = Array.from({ length: 60 }, (_, at) => ({
+      Verb: "set",
+      Key: `many/${batch}/${at}`,
+    }));
+    await secured.as(secured.root).ok(
+      "PUT txn",
+      sets.map((KV) => ({ KV })),
+    );
+  }
+  const first = await put("many/z", "hunter");
+  const list = (revision: number) => `/api/kv?prefix=many/&limit=1&revision=${revision}`;
+  const second = await put("elsewhere", "");
+  await put("elsewhere", "again");
+  await as(token).ok(list(first));
+  await secured.as(secured.root).ok("DELETE kv/many/z");
+  await as(token).refuses(410, /compacted/, list(second));
+});
+
 test("N108: blocking queries and long lists go on while keys change", async () => {
   const [root, api] = [secured.as(secured.root), secured.as(token)];
   const sets = (name: string) =>

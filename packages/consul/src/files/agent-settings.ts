@@ -177,6 +177,12 @@ const SETTINGS: readonly Setting[] = [
     here: "no headers are added, except by --cors-origins",
   },
   {
+    name: "http_config.use_cache",
+    fields: "HTTPUseCache",
+    differs: (value) => value === false,
+    here: "a cached read goes on while its node is cut off",
+  },
+  {
     name: "session_ttl_min",
     fields: "SessionTTLMin",
     differs: (value) => msIn(value) > 0 && msIn(value) < 10_000,
