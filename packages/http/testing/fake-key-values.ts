@@ -47,6 +47,9 @@ export function fakeKeyValues(
       requireCluster();
       return state.data.history();
     },
+    completeHistory: () => state.data.completeHistory(),
+    getLeaseTime: (lease) => state.data.getLeaseTime(lease),
+    listLeaseIds: (after, limit) => state.data.listLeaseIds(after, limit),
     async runTask(task, input) {
       requireCluster();
       return state.data.runTask(task, input);

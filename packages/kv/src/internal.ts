@@ -31,6 +31,7 @@ export {
   type SessionLease,
   sessionsAfter,
 } from "./core/consul/session-records.ts";
+export { GuardedReader } from "./core/deletions/guarded-reader.ts";
 export {
   checkLeasePassed,
   checkPassed,
@@ -42,6 +43,7 @@ export {
   isWithinReach,
   mustEndLater,
   openDeletion,
+  unguarded,
 } from "./core/deletions/open-deletion.ts";
 export { resultOfDeletion } from "./core/deletions/sliced-deletion.ts";
 export { mayBeSliced } from "./core/deletions/slicing.ts";

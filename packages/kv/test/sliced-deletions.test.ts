@@ -23,6 +23,7 @@ import {
   DeletionInTheWay,
   deletionIn,
   encodeSliced,
+  GuardedReader,
   KeyCounts,
   openDeletion,
   resultOfDeletion,
@@ -152,7 +153,7 @@ test("K190, K191: slices give the answers, the reads and at last the state of a 
       const before = keysAt(model.state, range, complete);
       assert.deepEqual(keysAt(stateBefore(sliced.state), range), before);
       assert.equal(finishSteps(counts.count(range, complete)), before.length);
-      const read = () => readTransaction(sliced.state, txn(countOf(range)));
+      const read = () => readTransaction(new GuardedReader(sliced.state), txn(countOf(range)));
       if (deletionIn(sliced.state, range)) assert.throws(read, DeletionInTheWay);
       else {
         assert.deepEqual(read(), readTransaction(model.state, txn(countOf(range))));

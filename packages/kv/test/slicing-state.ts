@@ -27,7 +27,11 @@ export const under = (prefix: string): KeyRange => ({
 });
 export const deletion = (prefix: string): Command => ({ kind: "delete-range", ...under(prefix) });
 export const causeOf = (result: CommandResult): string =>
-  result.kind === "refused" ? (result.deferral?.cause ?? result.reason) : "ok";
+  result.kind === "deferred"
+    ? result.deferral.cause
+    : result.kind === "refused"
+      ? result.reason
+      : "ok";
 
 export interface Sending extends Partial<LeaderStamps> {
   readonly session?: SessionTag;

@@ -158,12 +158,14 @@ export type {
   WriteResult,
 } from "./api/kv-service.ts";
 export type {
+  LeaseIds,
   LeaseKeys,
   LeaseListing,
   LeaseOptions,
   LeaseReading,
   LeaseRenewal,
   Leases,
+  LeaseTimes,
   ListedLease,
 } from "./api/lease-service.ts";
 export type {

@@ -15,7 +15,7 @@ import { ClusterBuilder } from "../src/backup/cluster-builder.ts";
 import { COUNT_KEYS } from "../src/readers/count-keys.ts";
 import { HASH_HISTORY } from "../src/readers/hash-history.ts";
 import { readPage } from "../src/readers/list-pages.ts";
-import { readList } from "../src/replica/state-reads.ts";
+import { GUARD, readList } from "../src/replica/state-reads.ts";
 import { Readers } from "../src/runtime/readers.ts";
 import { WatchHub } from "../src/watch/watch-hub.ts";
 import { MemoryKeyValues } from "../testing/index.ts";
@@ -73,7 +73,9 @@ async function compareReads(scene: Scene): Promise<void> {
   while (hashed.kind === "unfinished") hashed = hashing.step();
   const scope = { state, revision, check };
   const [page, count, hash] = await Promise.all([
-    Promise.resolve(readPage(scene, range, limit, options, check)).catch((error) => error),
+    Promise.resolve(readPage(scene, range, limit, options, { check, guard: GUARD })).catch(
+      (error) => error,
+    ),
     readers.onThread([COUNT_KEYS], { range, revision, history: 1 }, scope),
     readers.onThread([HASH_HISTORY], span, scope),
   ]);

@@ -214,14 +214,12 @@ test("N350: leases and locks are read at once, unless the answer depends on dele
     await service.write({ kind: "grant-lease", lease: 2n, ttlMs: 600_000 });
     const deleted = service.write(DELETION, LONG);
     await isOpenAt([node]);
-    const keyless = { ...soon, ignoresKeys: true };
-    assert.equal((await service.getLease(1n, { from: none, limit: 0 }, keyless)).ttlMs, 600_000);
-    assert.equal((await service.listLeases(0n, 2, keyless)).leases.length, 2);
-    assert.equal((await service.listLocks(none, 2, soon)).locks.length, 2);
+    assert.equal((await service.getLeaseTime(1n, soon)).ttlMs, 600_000);
+    assert.deepEqual((await service.listLeaseIds(0n, 3, soon)).leases, [1n, 2n]);
+    assert.equal((await service.listLocks(none, 1, soon)).locks.length, 1);
     for (const waiting of [
       () => service.getLease(1n, { from: none, limit: 0 }, soon),
       () => service.listLeases(0n, 2, soon),
-      () => service.listLeases(0n, 3, keyless),
       () => service.listLocks(none, 3, soon),
     ])
       assert.match(await failure(waiting()), /^timeout/, String(waiting));

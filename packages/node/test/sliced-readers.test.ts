@@ -1,45 +1,13 @@
 /** Code that reads the store by itself, beside the slices of a deletion. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeUtf8, latin1 } from "@caucus/base";
-import { type Command, listRecords, prefixEnd, wrapCommand } from "@caucus/kv";
-import { EventIndex, encodeSliced, mayBeSliced } from "@caucus/kv/internal";
-import { EMPTY_CONFIGURATION } from "@caucus/raft";
-import { openMemoryStorage } from "@caucus/storage";
+import { latin1 } from "@caucus/base";
+import { listRecords } from "@caucus/kv";
+import { EventIndex } from "@caucus/kv/internal";
 import type { ReaderThreads } from "@caucus/storage/internal";
-import { KvStateMachine, type StateMachineOptions } from "../src/replica/kv-state-machine.ts";
 import { Readers } from "../src/runtime/readers.ts";
+import { sceneOf, slice, under } from "./sliced-scene.ts";
 import { testContext } from "./test-context.ts";
-
-const under = (prefix: string) => ({ from: encodeUtf8(prefix), to: prefixEnd(encodeUtf8(prefix)) });
-const putOf = (key: string) =>
-  ({ kind: "put", key: encodeUtf8(key), value: encodeUtf8(key) }) as const;
-const slice = (keysMax: number): Command => ({ kind: "continue-deletion", keysMax });
-
-/** A store with an open deletion of so many keys under `k/`, and one later put. */
-function sceneOf(keys: number, options: StateMachineOptions = {}) {
-  const state = openMemoryStorage({ label: 1 }).stateStore;
-  const machine = new KvStateMachine(state, options);
-  /** Returns how many of the commands were applied as one batch. */
-  const apply = (...commands: Command[]): number => {
-    const entries = commands.map((command, place) => {
-      const index = machine.appliedIndex + 1 + place;
-      const slicing = mayBeSliced(command) ? { keysMax: 1, countedBytes: undefined } : undefined;
-      const data = wrapCommand(encodeSliced(command, undefined, slicing), {});
-      const meta = { index, term: 1, configuration: EMPTY_CONFIGURATION, configurationIndex: 0 };
-      return { entry: { kind: "command", index, term: 1, data } as const, meta };
-    });
-    return machine.apply(entries).length;
-  };
-  for (const kind of ["report-state-level", "raise-state-level"] as const)
-    apply({ kind, level: 14, members: ["a"] });
-  for (let first = 0; first < keys; first += 1_000) {
-    const names = Array.from({ length: Math.min(1_000, keys) }, (_, at) => `k/${first + at}`);
-    apply({ kind: "batch", operations: names.map(putOf) });
-  }
-  apply({ kind: "delete-range", ...under("k/") }, putOf("other"));
-  return { apply, state, revision: Math.ceil(keys / 1_000) + 2 };
-}
 
 test("K190: a slice keeps the history of its keys, however many changes its batch has", () => {
   const { apply, revision, state } = sceneOf(6_000);
@@ -77,7 +45,11 @@ test("N220: a reader thread waits for the database until the revision of a delet
   let waits = 0;
   const threads = { catchUp: async () => ++waits > 0, open: () => undefined };
   const readers = new Readers(testContext().slices, threads as unknown as ReaderThreads);
-  const read = () => readers.onThread([], undefined, { state, revision, check() {} });
+  const range = under("other");
+  const read = () => readers.onThread([], undefined, { state, revision, range, check() {} });
+  // N350: a thread has no guard, so a read of any keys does not move there.
+  await readers.onThread([], undefined, { state, revision, check() {} });
+  assert.equal(waits, 0);
   await read();
   apply(slice(4));
   await read();

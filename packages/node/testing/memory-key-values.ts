@@ -40,11 +40,13 @@ import type {
   WriteResult,
 } from "../src/api/kv-service.ts";
 import type {
+  LeaseIds,
   LeaseKeys,
   LeaseListing,
   LeaseReading,
   LeaseRenewal,
   Leases,
+  LeaseTimes,
 } from "../src/api/lease-service.ts";
 import { commandError } from "../src/api/refusals.ts";
 import { AccessControl } from "../src/auth/access-control.ts";
@@ -52,8 +54,10 @@ import { readPage } from "../src/readers/list-pages.ts";
 import { KvStateMachine } from "../src/replica/kv-state-machine.ts";
 import {
   checkLease,
+  leaseIds,
   leaseListing,
   leaseReading,
+  leaseTtlMs,
   unknownLease,
 } from "../src/replica/lease-reads.ts";
 import { ListViews } from "../src/replica/list-views.ts";
@@ -61,6 +65,7 @@ import {
   checkKey,
   checkLimit,
   checkList,
+  GUARD,
   historyStatus,
   readHistory,
   readKey,
@@ -152,7 +157,8 @@ export class MemoryKeyValues implements KeyValues, Leases {
     const [result] = this.#machine.apply([{ entry, meta }]);
     this.access.changed();
     this.watches.changed();
-    if (result === undefined) throw new Error("a command has no result");
+    if (result === undefined || result.kind === "deferred")
+      throw new Error("a command has no result");
     if (result.kind === "refused") throw commandError(result);
     return { result, index, term: 1 };
   }
@@ -174,7 +180,10 @@ export class MemoryKeyValues implements KeyValues, Leases {
 
   async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
     checkList(range, limit);
-    return readPage({ ...AT_ONCE, state: this.#state }, range, limit, options, () => {});
+    return readPage({ ...AT_ONCE, state: this.#state }, range, limit, options, {
+      check() {},
+      guard: GUARD,
+    });
   }
 
   async openView(): Promise<ListView> {
@@ -187,6 +196,19 @@ export class MemoryKeyValues implements KeyValues, Leases {
 
   async history(): Promise<HistoryReading> {
     return readHistory(this.#state);
+  }
+
+  completeHistory(): Promise<HistoryReading> {
+    return this.history();
+  }
+
+  async getLeaseTime(lease: bigint): Promise<LeaseTimes> {
+    const ttlMs = leaseTtlMs(this.#state, lease);
+    return { ttlMs, remainingMs: ttlMs };
+  }
+
+  async listLeaseIds(after: bigint, limit: number): Promise<LeaseIds> {
+    return leaseIds(this.#state, after, limit);
   }
 
   /** @internal */

@@ -230,6 +230,7 @@ export class HistoryClient {
       this.#world.counters.add("transaction answered");
       this.#checkers.transacted(request, wish.command, result);
     }
+    if (result.kind === "deferred") return;
     if (result.kind === "refused") {
       if (LOST_SESSION.includes(result.reason)) this.#session = undefined;
       return;

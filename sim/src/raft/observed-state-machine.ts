@@ -85,9 +85,9 @@ function resultText(result: CommandResult | undefined): string {
     case "consul-txn":
       return `consul ${result.revision} ${result.outcomes.map(({ failure }) => failure)}`;
     case "refused":
-      return result.deferral
-        ? `refused ${result.reason} ${result.deferral.cause} ${result.deferral.revision}`
-        : `refused ${result.reason}`;
+      return `refused ${result.reason}`;
+    case "deferred":
+      return `deferred ${result.deferral.cause} ${result.deferral.revision}`;
     case "transaction":
     case "transact":
       return `${result.kind} ${result.revision} ${result.succeeded}`;

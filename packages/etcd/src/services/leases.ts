@@ -1,7 +1,9 @@
 /** The service Lease. */
+
 import { randomInt } from "node:crypto";
 import { assert, CaucusError } from "@caucus/base";
 import { LEASE_TTL_MAX_MS } from "@caucus/kv";
+import type { LeaseTimes } from "@caucus/node";
 import {
   type CallContext,
   duplex,
@@ -59,10 +61,10 @@ export function leaseMethods(parts: ServiceParts): Method[] {
     unary(leaseLeases, plain(access, ...both("leases")), async (_request, { caller, options }) => {
       const leases: { ID: bigint }[] = [];
       for (let after = 0n; ; ) {
-        const page = await caller.leases.listLeases(after, PAGE, { ...options, ignoresKeys: true });
-        leases.push(...page.leases.map(({ lease }) => ({ ID: idOf(lease) })));
-        if (!page.hasMore) return { header: member.header(page.revision), leases };
-        after = page.leases.at(-1)?.lease ?? after;
+        const page = await caller.leases.listLeaseIds(after, PAGE, options);
+        leases.push(...page.leases.map((lease) => ({ ID: idOf(lease) })));
+        if (page.next === undefined) return { header: member.header(page.revision), leases };
+        after = page.next;
       }
     }),
   ];
@@ -108,12 +110,17 @@ async function timeToLive(
 ): Promise<{ TTL: bigint; grantedTTL: bigint; pages: Uint8Array[] }> {
   // Each page is encoded by itself, because a million keys at once would block the node.
   const pages: Uint8Array[] = [];
-  const asked = { ...options, ignoresKeys: !hasKeys };
+  const answer = ({ remainingMs, ttlMs }: LeaseTimes) => ({
+    TTL: seconds(remainingMs),
+    grantedTTL: seconds(ttlMs),
+    pages,
+  });
+  if (!hasKeys) return answer(await caller.leases.getLeaseTime(lease, options));
   for (let from: Uint8Array = new Uint8Array(0); ; ) {
-    const page = await caller.leases.getLease(lease, { from, limit: hasKeys ? PAGE : 0 }, asked);
+    const page = await caller.leases.getLease(lease, { from, limit: PAGE }, options);
     pages.push(encode(Lease.method.leaseTimeToLive.output, { keys: [...page.keys] }));
-    if (hasKeys && page.nextKey !== undefined) from = page.nextKey;
-    else return { TTL: seconds(page.remainingMs), grantedTTL: seconds(page.ttlMs), pages };
+    if (page.nextKey === undefined) return answer(page);
+    from = page.nextKey;
   }
 }
 

@@ -103,9 +103,8 @@ async function hashHistory(
   revision: number | undefined,
   { caller, context }: CallContext,
 ): Promise<{ header: Header; hash: number; compactRevision: bigint; hashRevision: bigint }> {
-  const now = await caller.keyValues.history({
+  const now = await caller.keyValues.completeHistory({
     consistency: "local",
-    needsAllKeys: true,
     context,
     ...(revision && { revision }),
   });

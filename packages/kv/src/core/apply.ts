@@ -160,7 +160,7 @@ function applyDecoded(
   }
   const conclude = ({ counters: after, result }: Executed): ApplyOutcome => {
     // K192: a request that has changed nothing will come again.
-    const isOpen = result.kind === "refused" && (result.deferral?.cause ?? "begun") !== "begun";
+    const isOpen = result.kind === "deferred" && result.deferral.cause !== "begun";
     if (tag && decision && !isOpen) remember(state, tag, decision.session, request, result);
     finish(state, before, after);
     return { kind: "applied", result };

@@ -87,18 +87,16 @@ export interface RefusedResult {
     | "quota"
     | "invalid";
   readonly message: string;
-  /** @internal Set if this is no final answer. Only a state with an open deletion, or `Slicing`, gives one. */
-  readonly deferral?: Deferral;
 }
 
-/** @internal The reason is one that programs know, in case they apply entries themselves. */
-export function deferredResult(deferral: Deferral): RefusedResult {
-  const message = "the command must wait for a large deletion";
-  return { kind: "refused", reason: "too-many-keys", message, deferral };
+/** No final answer: the command waits for a large deletion, or has begun one. */
+export interface DeferredResult {
+  readonly kind: "deferred";
+  readonly deferral: Deferral;
 }
 
-/** The result of an applied command, whether it was executed or refused. */
-export type CommandResult = ExecutedResult | RefusedResult;
+/** The result of an applied command. */
+export type CommandResult = ExecutedResult | RefusedResult | DeferredResult;
 
 /** The result of a whole transaction. */
 export interface TransactResult extends BranchResult {

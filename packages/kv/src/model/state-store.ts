@@ -50,6 +50,8 @@ export interface StateReader {
   tally?(range: StateRange): Tally | undefined;
   /** All values of a range, without keys. Undefined beyond `bytesMax`, or if `scan` would be as fast. */
   scanValues?(range: KeyRange, bytesMax: number): readonly Uint8Array[] | undefined;
+  /** Only a reader that guards against an open deletion has it: the same state, without the guard. */
+  readonly unguarded?: StateReader;
 }
 
 /** How many records a scan finds, and the key of the last one. */

@@ -5,14 +5,8 @@
 
 import { OPERATIONS_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
 import { CONSUL_FAILURES, type ConsulOutcome } from "../model/consul-command.ts";
-import type { Deferral } from "../model/deletion.ts";
 import type { KeyEntry, KeyRecord } from "../model/record.ts";
-import {
-  type CommandResult,
-  deferredResult,
-  type OperationResult,
-  type RefusedResult,
-} from "../model/result.ts";
+import type { CommandResult, OperationResult, RefusedResult } from "../model/result.ts";
 import { TRANSACT_DEPTH_MAX } from "../model/txn.ts";
 import { DEFERRAL } from "./deletion-codec.ts";
 import {
@@ -81,11 +75,9 @@ const REFUSAL = {
 } as Fields<RefusedResult>;
 const RESULTS: Field<readonly OperationResult[]> = resultsAt(1);
 
-type WireResult = CommandResult | { readonly kind: "deferred"; readonly deferral: Deferral };
-
 const RESULT = recordCodec(
   "command result",
-  variants<WireResult>("result kind must be 1 to 6 or 8 to 11", {
+  variants<CommandResult>("result kind must be 1 to 6 or 8 to 11", {
     done: [1, { revision: VARINT, count: VARINT, previous: optional(RECORD) }],
     transaction: [2, { revision: VARINT, succeeded: BOOLEAN, previous: PREVIOUS }],
     "compare-and-set": [3, { revision: VARINT, succeeded: BOOLEAN, current: optional(RECORD) }],
@@ -100,14 +92,12 @@ const RESULT = recordCodec(
 );
 
 export function encodeResult(result: CommandResult): Uint8Array {
-  const deferral = result.kind === "refused" ? result.deferral : undefined;
-  return RESULT.encode(deferral === undefined ? result : { kind: "deferred", deferral });
+  return RESULT.encode(result);
 }
 
 /** @throws DecodeError, or its subclass NewerFormatError. Values are views into `bytes`. */
 export function decodeResult(bytes: Uint8Array): CommandResult {
-  const result = RESULT.decode(bytes);
-  return result.kind === "deferred" ? deferredResult(result.deferral) : result;
+  return RESULT.decode(bytes);
 }
 
 /** The results of the operations of a transaction. Only reading limits their depth. */

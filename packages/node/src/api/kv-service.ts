@@ -76,8 +76,6 @@ export interface ReadOptions {
   readonly maxStaleMs?: number | undefined;
   /** @internal Only these parts of the state must be as new as the other options ask. */
   readonly dependsOn?: ((state: PointReader) => readonly string[] | undefined) | undefined;
-  /** @internal The read waits for the end of an open deletion, for as long as the caller of that would. */
-  readonly needsAllKeys?: boolean;
   /** Default 5,000, range 1 to 60,000. */
   readonly timeoutMs?: number | undefined;
   /**
@@ -374,6 +372,8 @@ export interface KeyValues {
   getLock(lock: Uint8Array, options?: Omit<ReadOptions, "revision">): Promise<LockReading>;
   /** Which revisions can be read, and what the retention policy is. */
   history(options?: Omit<ReadOptions, "revision">): Promise<HistoryReading>;
+  /** Like `history`, once the revision of the options has all of its events. So it waits for an open deletion. */
+  completeHistory(options?: ReadOptions): Promise<HistoryReading>;
   /** The quotas of all prefixes, and how much of them is taken. */
   quotas(options?: Omit<ReadOptions, "revision">): Promise<readonly Quota[]>;
   /**

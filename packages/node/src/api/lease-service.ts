@@ -14,7 +14,11 @@ export interface Leases {
   getLease(lease: bigint, keys: LeaseKeys, options?: LeaseOptions): Promise<LeaseReading>;
   /** The first leases with ids above `after`, in ascending order; at most `limit` (1 to 1,000). */
   listLeases(after: bigint, limit: number, options?: LeaseOptions): Promise<LeaseListing>;
-  /** The same for the locks that leases hold, in the order of their names. */
+  /** Like `listLeases` without the numbers of keys, so it never waits for a deletion. */
+  listLeaseIds(after: bigint, limit: number, options?: LeaseOptions): Promise<LeaseIds>;
+  /** Like `getLease` without the keys, so it never waits for a deletion. */
+  getLeaseTime(lease: bigint, options?: LeaseOptions): Promise<LeaseTimes>;
+  /** Like `listLeases`, for the locks that leases hold, in the order of their names. */
   listLocks?(after: Uint8Array, limit: number, options?: LeaseOptions): Promise<LockListing>;
 }
 
@@ -23,8 +27,6 @@ export interface LeaseOptions {
   readonly timeoutMs?: number | undefined;
   /** @internal The request that this is a step of. */
   readonly context?: RequestContext | undefined;
-  /** @internal The caller uses neither keys nor their number, so it need not wait for a deletion of them. */
-  readonly ignoresKeys?: boolean;
 }
 
 export interface LeaseRenewal {
@@ -54,6 +56,15 @@ export interface LeaseReading {
   readonly revision: number;
   /** Only if the lease is a session of Consul. Its keys are then those that the session holds. */
   readonly consulSession?: ConsulSession;
+}
+
+export type LeaseTimes = Pick<LeaseReading, "remainingMs" | "ttlMs">;
+
+export interface LeaseIds {
+  readonly leases: readonly bigint[];
+  /** The `after` of the next page; undefined if this is the last one. */
+  readonly next: bigint | undefined;
+  readonly revision: number;
 }
 
 export interface ListedLease {

@@ -27,7 +27,7 @@ export interface OpenBackup {
 export type StatusChange = (status: BackupStatus) => Partial<BackupStatus> | undefined;
 
 export interface NodeBackupsParts extends NodeContext, Pick<WitnessParts, "active"> {
-  readonly service: Pick<KvService, "history" | "status">;
+  readonly service: Pick<KvService, "completeHistory" | "history" | "status">;
   readonly access: Pick<AccessControl, "catchUp" | "dateMs" | "writeAsMember">;
 }
 
@@ -53,7 +53,7 @@ export class NodeBackups {
     const createdAtMs = access.dateMs();
     const isLocal = options.consistency === "local";
     // Nobody can compare the keys of a deletion that is open, so only a local backup does not wait for its end.
-    await service.history({ ...options, needsAllKeys: !isLocal });
+    await (isLocal ? service.history(options) : service.completeHistory(options));
     const { appliedIndex, cluster, configuration, leader, version } = service.status();
     assert(cluster !== undefined, "a node without a cluster serves no reads");
     if (appliedIndex === 0) throw new CaucusError("unavailable", "this node has no data yet");

@@ -373,7 +373,7 @@ export class LeaseKeeper {
     const result = outcome.kind === "applied" ? outcome.result : undefined;
     const left = leases.slice(result?.kind === "done" ? result.count : 0);
     // The first lease may be the one that waits for a deletion, so it must not lead the next group too.
-    if (result?.kind === "refused") left.push(...left.splice(0, 1));
+    if (result !== undefined && result.kind !== "done") left.push(...left.splice(0, 1));
     for (const lease of left) reign.clock.notEnded(lease, outcome.kind === "unknown");
     return outcome;
   }
@@ -398,8 +398,7 @@ export class LeaseKeeper {
 }
 
 function hasFailed(outcome: Outcome): boolean {
-  if (outcome.kind !== "applied") return true;
-  return outcome.result.kind === "refused" && outcome.result.deferral !== undefined;
+  return outcome.kind !== "applied" || outcome.result.kind === "deferred";
 }
 
 function newReign(term: Term): Reign {

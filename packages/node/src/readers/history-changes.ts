@@ -19,6 +19,7 @@ import {
   nextChange,
   readLastUndated,
   revisionsAround,
+  unguarded,
 } from "@caucus/kv/internal";
 import { checkRevision } from "../replica/state-reads.ts";
 import type { ReadTask } from "../runtime/readers.ts";
@@ -59,9 +60,11 @@ export interface ChangesPage {
 export const LIST_CHANGES: ReadTask<ChangesQuery, ChangesPage> = {
   module: import.meta.url,
   name: "LIST_CHANGES",
-  *run(state, { from, range, until = readCounters(state).revision }) {
-    checkRevision(state, until);
-    checkPassed(state, range, until);
+  *run(guarded, { from, range, until = readCounters(guarded).revision }) {
+    checkRevision(guarded, until);
+    // The events that an open deletion has yet to write are those of other keys.
+    checkPassed(guarded, range, until);
+    const state = unguarded(guarded);
     const revisions: RevisionChanges[] = [];
     let next: EventPlace | undefined = from ?? { revision: 0, part: 0 };
     let bytes = 0;
@@ -120,7 +123,8 @@ export const FIND_REVISION: ReadTask<RevisionQuery, DatedRevision> = {
   name: "FIND_REVISION",
   // biome-ignore lint/correctness/useYield: The search takes one step.
   *run(state, { dateMs, from }) {
-    const { last, next } = revisionsAround(state, dateMs, from);
+    // A deletion has its date from its beginning.
+    const { last, next } = revisionsAround(unguarded(state), dateMs, from);
     const found = from === undefined ? last : next;
     if (found !== undefined && found.dateMs !== 0) return found;
     const counters = readCounters(state);

@@ -6,16 +6,10 @@ import {
   type ListQuery,
   type StateReader,
 } from "@caucus/kv";
-import {
-  checkPassed,
-  completeRevision,
-  entriesOf,
-  type FoundPage,
-  findPage,
-} from "@caucus/kv/internal";
+import { checkPassed, entriesOf, type FoundPage, findPage } from "@caucus/kv/internal";
 import type { Loadable } from "@caucus/storage/internal";
 import type { KeyListing, ListOptions } from "../api/kv-service.ts";
-import { checkRevision } from "../replica/state-reads.ts";
+import { checkRevision, type Guard } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { PageEncoding } from "../runtime/page-format.ts";
 import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
@@ -56,12 +50,13 @@ export const LIST_PAGE: PageTask = {
  * @throws CaucusError `compacted`, `future_revision` or `unavailable`
  */
 export function readPage(
-  { readers, slices, state }: PageContext,
+  { readers, slices, state: store }: PageContext,
   { from, to }: KeyRange,
   limit: number,
   options: ListOptions,
-  check: () => void,
+  { check, guard }: { readonly check: () => void; readonly guard: Guard },
 ): KeyListing | Promise<KeyListing> {
+  const state = guard(store);
   const { encoding, keysMin = 0, keysOnly, pageSize, revision, view } = options;
   const bytesMax = Math.min(
     options.bytesMax ?? LIST_BYTES_MAX,
@@ -78,23 +73,26 @@ export function readPage(
     keysMin,
     argument: encoding?.argument,
   };
+  // A view must not begin with a revision that its list has to wait for.
+  checkPassed(state, query, revision);
   const latest = currentRevision(state);
   const inPlace = (find: typeof findSmall, at = revision): KeyListing | undefined => {
-    const list = (reader: StateReader): KeyListing | undefined => {
+    const list = (base: StateReader): KeyListing | undefined => {
+      const reader = guard(base);
       checkRevision(reader, at);
       const page = find(reader, at === revision ? query : { ...query, revision: at });
       if (page === undefined) return undefined;
       if (!keysOnly) slices.owe(page.found.reduce((sum, { stored }) => sum + stored.valueBytes, 0));
       return listingOf(reader, query, page, encoding?.format.run);
     };
-    return view === undefined ? list(state) : view.read(revision ?? latest, list);
+    return view === undefined ? list(store) : view.read(revision ?? latest, list);
   };
   if (pageSize === "small") return inPlace(findWhole) as KeyListing;
   // Even without a look at the keys, this checks the revision, and tells it to the view.
   const small = readers.threads && inPlace(pageSize === "large" ? () => undefined : findSmall);
   if (small !== undefined) return small;
   if (!readers.wake()) return inPlace(findWhole) as KeyListing;
-  const scope = { state, revision: revision ?? latest, check };
+  const scope = { state, revision: revision ?? latest, range: query, check };
   const functions = [LIST_PAGE, encoding?.format ?? PACKED_ENTRIES];
   const moving = readers.onThread<KeyListing>(
     functions,
@@ -107,25 +105,10 @@ export function readPage(
     return slices.call("long", () => {
       check();
       // A view has been keeping that revision. Without one, a later revision is as good.
-      if (view === undefined) {
-        checkPassed(state, query, revision);
-        return inPlace(findWhole) as KeyListing;
-      }
+      if (view === undefined) return inPlace(findWhole) as KeyListing;
       return { ...(inPlace(findWhole, scope.revision) as KeyListing), revision: latest };
     });
   });
-}
-
-/** Like {@link readPage}, as if the latest revision were the one before the open deletion. */
-export async function readPageBefore(
-  context: PageContext,
-  range: KeyRange,
-  limit: number,
-  options: ListOptions,
-  check: () => void,
-): Promise<KeyListing> {
-  const revision = completeRevision(context.state);
-  return { ...(await readPage(context, range, limit, { ...options, revision }, check)), revision };
 }
 
 function findWhole(state: StateReader, query: PageQuery): FoundPage {

@@ -3,14 +3,13 @@ import { CaucusError } from "@caucus/base";
 import {
   currentRevision,
   keysOfLease,
-  type LeaseRecord,
   leaseEndedBy,
   listLeases,
   readLease,
   type StateReader,
 } from "@caucus/kv";
-import { checkLeasePassed, leaseIdProblem } from "@caucus/kv/internal";
-import type { LeaseKeys, LeaseListing, LeaseReading } from "../api/lease-service.ts";
+import { hasEndedWithKey, leaseIdProblem, unguarded } from "@caucus/kv/internal";
+import type { LeaseIds, LeaseKeys, LeaseListing, LeaseReading } from "../api/lease-service.ts";
 
 /** @throws CaucusError `invalid_argument` */
 export function checkLease(lease: bigint, min = 1n): void {
@@ -35,11 +34,9 @@ export function leaseReading(
   lease: bigint,
   { from, isShown = () => true, limit }: LeaseKeys,
   found: readonly Uint8Array[] = [],
-  ignoresKeys = false,
 ): Omit<LeaseReading, "remainingMs"> & { readonly isCut?: true } {
   const record = readLease(state, lease);
   if (record === undefined) throw unknownLease(lease);
-  if (dependsOnKeys(record, ignoresKeys)) checkLeasePassed(state, lease);
   const keys = [...found];
   let hidden = 0;
   let cutKey: Uint8Array | undefined;
@@ -60,27 +57,35 @@ export function leaseReading(
   };
 }
 
-export function leaseListing(
-  state: StateReader,
-  after: bigint,
-  limit: number,
-  ignoresKeys = false,
-): LeaseListing {
+export function leaseListing(state: StateReader, after: bigint, limit: number): LeaseListing {
   const found = listLeases(state, after, limit + 1);
   return {
-    leases: found.slice(0, limit).map((record) => {
-      const { keys, lease, ttlMs } = record;
-      if (dependsOnKeys(record, ignoresKeys)) checkLeasePassed(state, lease);
-      return { lease, ttlMs, keyCount: keys };
-    }),
+    leases: found
+      .slice(0, limit)
+      .map(({ keys, lease, ttlMs }) => ({ lease, ttlMs, keyCount: keys })),
     hasMore: found.length > limit,
     revision: currentRevision(state),
   };
 }
 
-/** K55: a disposable lease ends with its key. */
-function dependsOnKeys({ isDisposable, keys }: LeaseRecord, ignoresKeys: boolean): boolean {
-  return keys > 0 && (!ignoresKeys || isDisposable === true);
+/**
+ * An open deletion changes only the keys of a lease, or ends it with its key (K55).
+ * @throws CaucusError `not_found`
+ */
+export function leaseTtlMs(guarded: StateReader, lease: bigint): number {
+  const state = unguarded(guarded);
+  const record = readLease(state, lease);
+  if (record === undefined || hasEndedWithKey(state, lease, record)) throw unknownLease(lease);
+  return record.ttlMs;
+}
+
+/** Like {@link leaseTtlMs}, this never waits for a deletion. */
+export function leaseIds(guarded: StateReader, after: bigint, limit: number): LeaseIds {
+  const state = unguarded(guarded);
+  const found = listLeases(state, after, limit);
+  const living = found.filter((record) => !hasEndedWithKey(state, record.lease, record));
+  const revision = currentRevision(state);
+  return { leases: living.map(({ lease }) => lease), next: found[limit - 1]?.lease, revision };
 }
 
 /** Deleting so many keys takes about 50 ms. */

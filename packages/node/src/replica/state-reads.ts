@@ -14,7 +14,13 @@ import {
   revisionProblem,
   type StateReader,
 } from "@caucus/kv";
-import { canRetentionFallBack, keyProblem, retentionInForce } from "@caucus/kv/internal";
+import {
+  canRetentionFallBack,
+  GuardedReader,
+  keyProblem,
+  retentionInForce,
+  stateBefore,
+} from "@caucus/kv/internal";
 import type {
   HistoryReading,
   HistoryStatus,
@@ -23,6 +29,13 @@ import type {
   ListOptions,
 } from "../api/kv-service.ts";
 import { revisionError } from "../api/refusals.ts";
+
+/** Shows the store, or a snapshot of it, as this read may see it. */
+export type Guard = (base: StateReader) => StateReader;
+
+export const GUARD: Guard = (base) => new GuardedReader(base);
+/** N353: as if the latest revision were the one before the open deletion. */
+export const GUARD_BEFORE: Guard = (base) => stateBefore(GUARD(base));
 
 /** Maximum number of items in one page of any list. */
 export const LIST_LIMIT_MAX = 1_000;

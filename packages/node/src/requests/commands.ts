@@ -12,7 +12,7 @@ import {
   validateCommand,
   validateSessionTag,
 } from "@caucus/kv";
-import type { WriteOptions, WriteResult } from "../api/kv-service.ts";
+import type { WriteOptions } from "../api/kv-service.ts";
 import { commandError } from "../api/refusals.ts";
 
 /**
@@ -54,7 +54,7 @@ export function readResult(result: CommandResult): TransactResult {
   return transactResult({ result });
 }
 
-export function transactResult({ result }: Pick<WriteResult, "result">): TransactResult {
+export function transactResult({ result }: { readonly result: CommandResult }): TransactResult {
   assert(result.kind === "transact", "a transaction must have the result of one");
   return result;
 }

@@ -1,10 +1,15 @@
 /** K132: Consul's sessions and transactions, as far as one client may read them. */
 import { assert, CaucusError } from "@caucus/base";
-import { keysOfLease, mayKnowLeasedKey, type Permissions, requiredPermissions } from "@caucus/kv";
+import {
+  keysOfLease,
+  mayKnowLeasedKey,
+  type Permissions,
+  requiredPermissions,
+  type StateReader,
+} from "@caucus/kv";
 import {
   type ConsulTxn,
   type ConsulTxnResult,
-  checkLeasePassed,
   isSessionId,
   leaseOfSession,
   listConsulSessions,
@@ -15,6 +20,7 @@ import {
   readConsulTxn,
   type SessionLease,
   sessionsAfter,
+  unguarded,
 } from "@caucus/kv/internal";
 import type { ReadOptions } from "../api/kv-service.ts";
 import type {
@@ -61,13 +67,8 @@ export class StoreConsulReads implements ConsulReads {
         checkedCommand(command, {});
       },
       bytes: () => expectedResultBytes(state, command),
-      hasPast: true,
-      async query(_context, deadlineMs, isBefore) {
-        const result = await longReads.read(
-          (reader) => readConsulTxn(reader, command),
-          deadlineMs,
-          isBefore,
-        );
+      async query(_state, scope) {
+        const result = await longReads.read((reader) => readConsulTxn(reader, command), scope);
         if (result.kind === "refused") throw commandError(result);
         assert(result.kind === "consul-txn", "a transaction must have the result of one");
         for (const { entries } of result.outcomes)
@@ -79,7 +80,6 @@ export class StoreConsulReads implements ConsulReads {
 
   async sessions(query: ConsulSessionQuery, options: ReadOptions): Promise<ConsulSessionListing> {
     const { after, keysMax, limit, node } = query;
-    const { state } = this.#parts;
     let from: Uint8Array | undefined;
     const page = await read(this.#parts, this.#authorizer, options, {
       required: [],
@@ -88,13 +88,12 @@ export class StoreConsulReads implements ConsulReads {
         checkPage(query);
         from = after === undefined ? undefined : positionAfter(after, node);
       },
-      query: () => {
+      query(guarded) {
+        const state = readerFor(guarded, keysMax);
         const { next, sessions } = listConsulSessions(state, { node }, limit, from);
-        for (const { consulSession } of keysMax > 0 ? sessions : [])
-          checkLeasePassed(state, leaseOfSession(consulSession.id));
         const last = next && sessions.at(-1)?.consulSession;
         return {
-          sessions: sessions.map((found) => this.#listed(found, keysMax)),
+          sessions: sessions.map((found) => listedSession(state, found, keysMax)),
           next: last && `${last.node}/${last.id}`,
           index: readConsulHead(state).index,
         };
@@ -109,16 +108,17 @@ export class StoreConsulReads implements ConsulReads {
   }
 
   async session(id: string, keysMax: number, options: ReadOptions): Promise<ConsulSessionListing> {
-    const { state } = this.#parts;
     const searched = this.#authorizer ? Math.max(keysMax, TELLING_KEYS_MAX) : keysMax;
     const [found, index] = await read(this.#parts, this.#authorizer, options, {
       required: [],
       workClass: "ordinary",
-      query: () => {
+      query(guarded) {
+        const state = readerFor(guarded, keysMax);
         const lease = readConsulSession(state, id);
-        // A renewal asks for no keys, and must not wait.
-        if (lease && keysMax > 0) checkLeasePassed(state, leaseOfSession(id));
-        return [lease && this.#listed(lease, searched), readConsulHead(state).index] as const;
+        return [
+          lease && listedSession(state, lease, searched),
+          readConsulHead(state).index,
+        ] as const;
       },
     });
     const permissions = this.#permissions();
@@ -152,17 +152,25 @@ export class StoreConsulReads implements ConsulReads {
     this.#authorizer?.check([{ kind: "lease", lease: leaseOfSession(found.session.id) }]);
     return undefined;
   }
+}
 
-  #listed(found: SessionLease, keysMax: number): ListedConsulSession {
-    const { consulSession: session, grant, keys: keyCount, owner } = found;
-    const keys: Uint8Array[] = [];
-    if (keysMax > 0) {
-      const lease = leaseOfSession(session.id);
-      for (const key of keysOfLease(this.#parts.state, lease, undefined, keysMax))
-        if (keys.push(key) >= keysMax) break;
-    }
-    return { session, index: grant + 1, owner, keyCount, keys };
+/** A deletion changes only the keys of a session. A renewal asks for none, and must not wait. */
+function readerFor(state: StateReader, keysMax: number): StateReader {
+  return keysMax === 0 ? unguarded(state) : state;
+}
+
+function listedSession(
+  state: StateReader,
+  found: SessionLease,
+  keysMax: number,
+): ListedConsulSession {
+  const { consulSession: session, grant, keys: keyCount, owner } = found;
+  const keys: Uint8Array[] = [];
+  if (keysMax > 0) {
+    for (const key of keysOfLease(state, leaseOfSession(session.id), undefined, keysMax))
+      if (keys.push(key) >= keysMax) break;
   }
+  return { session, index: grant + 1, owner, keyCount, keys };
 }
 
 function withKnownKeys(permissions: Permissions, listed: ListedConsulSession): ListedConsulSession {

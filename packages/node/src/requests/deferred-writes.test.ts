@@ -32,7 +32,7 @@ async function sentAfter(countingMs: number): Promise<unknown> {
   await concludeDeferred(
     { ...parts, deletionWaits: { wait: () => assert.fail() }, require() {} },
     { context: contextOf({}), bytes: 0, deadlineMs: 5_000, resultDeadlineMs: 60_000, submit },
-    { ...REFUSED, deferred: { deferral, index: 1, term: 1 } },
+    { kind: "deferred", deferral, index: 1, term: 1 },
   );
   return sent;
 }

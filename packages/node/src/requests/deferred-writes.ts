@@ -53,10 +53,10 @@ export async function concludeDeferred(
   parts: DeferredWriteParts,
   pending: PendingWrite,
   first: WriteOutcome,
-): Promise<WriteOutcome> {
+): Promise<Exclude<WriteOutcome, { readonly kind: "deferred" }>> {
   let [write, outcome] = [pending, first];
-  while (outcome.kind === "failed" && outcome.deferred !== undefined) {
-    const { deferral, index, term } = outcome.deferred;
+  while (outcome.kind === "deferred") {
+    const { deferral, index, term } = outcome;
     switch (deferral.cause) {
       case "begun":
         return { kind: "applied", index, term, result: await awaitResult(parts, write, deferral) };

@@ -11,11 +11,11 @@ import {
   type StateReader,
   type StateSnapshot,
 } from "@caucus/kv";
-import { stateBefore } from "@caucus/kv/internal";
 import type { RequestContext } from "../api/request-context.ts";
 import { COUNT_KEYS } from "../readers/count-keys.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { OneAtATime } from "../runtime/one-at-a-time.ts";
+import type { QueryScope } from "./read-path.ts";
 
 /** In `heldBytes`: a few thousand small records. */
 const TURN_WORK_BYTES: number = 1024 * 1024;
@@ -42,16 +42,14 @@ export class LongReads {
 
   /**
    * Reads the present state, or a later one. A read that has begun by its deadline is finished.
-   * `isBefore`: it does not see an open deletion.
    * @throws CaucusError `timeout` or `unavailable`
    */
   read(
     given: Transaction,
-    deadlineMs: number,
-    isBefore = false,
+    { deadlineMs, guard }: QueryScope,
   ): CommandResult | Promise<CommandResult> {
     const { state } = this.#parts;
-    const transaction: Transaction = isBefore ? (reader) => given(stateBefore(reader)) : given;
+    const transaction: Transaction = (reader) => given(guard(reader));
     const first = takeSteps(transaction(state), TURN_WORK_BYTES);
     if (first.isDone) return first.result;
     const { index } = readAppliedPosition(state);
@@ -74,7 +72,7 @@ export class LongReads {
       if (require() !== member) throw new CaucusError("unavailable", "the count was given up");
     };
     const query = { range, revision, history: this.#history };
-    return readers.run(COUNT_KEYS, query, { state, revision, check });
+    return readers.run(COUNT_KEYS, query, { state, revision, range, check });
   }
 
   async #readSnapshot(

@@ -1,10 +1,11 @@
 /** The course of every read: permission, validation, memory, barrier, turn, deletion, query, and the permission again. */
 
 import { CaucusError } from "@caucus/base";
-import { type KeyRange, type RequiredPermission, rangeOf, type StateReader } from "@caucus/kv";
-import { checkPassed, type Deferral, DeletionInTheWay, openDeletion } from "@caucus/kv/internal";
+import type { KeyRange, RequiredPermission, StateReader } from "@caucus/kv";
+import { type Deferral, DeletionInTheWay } from "@caucus/kv/internal";
 import type { ReadOptions } from "../api/kv-service.ts";
 import { contextOf, type RequestContext } from "../api/request-context.ts";
+import { GUARD, GUARD_BEFORE, type Guard } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { WorkClass } from "../runtime/time-slices.ts";
 import { type Authorizer, checkAnewBy } from "./authorizer.ts";
@@ -39,32 +40,26 @@ export interface Read<Result> {
   readonly validate?: () => void;
   /** The expected size of the result, if its memory is reserved beforehand. */
   readonly bytes?: () => number;
-  /** Whether `query` itself looks for an open deletion, because it reads far fewer keys than `required` names. */
-  readonly checksDeletion?: boolean;
-  /** Whether `query` honours the `revision` of the options, and `isBefore`. */
-  readonly hasPast?: boolean;
-  /** Reads the local state, which is then as new as the options ask. With `isBefore`, it reads `stateBefore`. */
-  readonly query: (
-    context: RequestContext,
-    deadlineMs: number,
-    isBefore: boolean,
-  ) => Result | Promise<Result>;
+  /** Whether it waits for an open deletion for as long as the caller of that would. */
+  readonly isPatient?: boolean;
+  /**
+   * Reads `state`, which is then as new as the options ask. N350: if it touches what an open deletion has yet to pass,
+   * it is ended, and called again later.
+   */
+  readonly query: (state: StateReader, scope: QueryScope) => Result | Promise<Result>;
+}
+
+export interface QueryScope {
+  readonly context: RequestContext;
+  readonly deadlineMs: number;
+  readonly guard: Guard;
 }
 
 export async function read<Result>(
   parts: ReadPathParts,
   authorizer: Authorizer | undefined,
   options: ReadOptions,
-  {
-    bytes,
-    checksDeletion,
-    hasPast,
-    needsNoQuorum,
-    query,
-    required,
-    validate,
-    workClass,
-  }: Read<Result>,
+  { bytes, isPatient = false, needsNoQuorum, query, required, validate, workClass }: Read<Result>,
 ): Promise<Result> {
   const { barrier, clock, deadlines, signal, slices } = parts;
   const context = contextOf(options);
@@ -81,18 +76,16 @@ export async function read<Result>(
   // Unlike a write, a late read does no harm, so its time starts only now.
   const deadlineMs = deadlineOf(clock, context, clock.monotonicMs(), options.timeoutMs);
   const asked = authorizer && !needsNoQuorum ? authorizer.withRecentPermissions(options) : options;
-  const attempt = (isPassed: boolean, isBefore: boolean): Promise<Result> =>
+  const attempt = (isPassed: boolean, guard: Guard): Promise<Result> =>
     new Promise<Result>((resolve, reject) => {
       const answer = (): void => {
         try {
           if (workClass === "long") context.check();
           // The node may have stopped while the read waited for its turn.
           parts.require();
-          if (!isBefore && !checksDeletion)
-            checkKeysPassed(parts.state, required, options, hasPast);
-          resolve(query(context, deadlineMs, isBefore));
+          resolve(query(guard(parts.state), { context, deadlineMs, guard }));
         } catch (thrown) {
-          reject(thrown instanceof DeletionInTheWay ? thrown : CaucusError.from(thrown));
+          reject(thrown);
         }
       };
       // Many reads can pass the barrier at once, so each then waits for its turn.
@@ -102,15 +95,17 @@ export async function read<Result>(
       else barrier.pass(asked, context, deadlineMs, begin);
     });
   let result: Result;
-  for (let isRepeated = false, isBefore = false; ; isRepeated = true) {
+  for (let isRepeated = false, guard = GUARD; ; isRepeated = true) {
     try {
-      result = await attempt(isRepeated, isBefore);
+      result = await attempt(isRepeated, guard);
       break;
     } catch (thrown) {
-      if (!(thrown instanceof DeletionInTheWay)) throw thrown;
-      const mayGoBack = hasPast === true && !isBefore && allowsOldState(options);
-      const wait = { bytes: heldBytes, deadlineMs, mayGoBack };
-      isBefore = await awaitDeletion(parts, thrown.deferral, options, wait);
+      // A later turn of the query has wrapped its error already.
+      const error = CaucusError.from(thrown);
+      if (!(error.cause instanceof DeletionInTheWay)) throw error;
+      const mayGoBack = guard === GUARD && allowsOldState(options);
+      const wait = { bytes: heldBytes, deadlineMs, isPatient, mayGoBack };
+      guard = await awaitDeletion(parts, error.cause.deferral, options, wait);
     }
   }
 
@@ -120,22 +115,11 @@ export async function read<Result>(
   return result;
 }
 
-/**
- * N350: the permissions of a read name the keys that it touches. Transactions, and the keys of leases, are checked
- * as they are read.
- * @throws DeletionInTheWay
- */
-function checkKeysPassed(
-  state: StateReader,
-  required: readonly RequiredPermission[],
-  options: ReadOptions,
-  hasPast = false,
-): void {
-  if (openDeletion(state) === undefined) return;
-  const revision = hasPast ? options.revision : undefined;
-  if (options.needsAllKeys === true) checkPassed(state, ALL_KEYS, revision);
-  for (const each of required)
-    if (each.kind === "keys") checkPassed(state, rangeOf(each.keys), revision);
+interface DeletionWait {
+  readonly bytes: number;
+  readonly deadlineMs: number;
+  readonly isPatient: boolean;
+  readonly mayGoBack: boolean;
 }
 
 function allowsOldState({ consistency, maxStaleMs, revision }: ReadOptions): boolean {
@@ -143,26 +127,24 @@ function allowsOldState({ consistency, maxStaleMs, revision }: ReadOptions): boo
 }
 
 /**
- * Resolves with false once the deletion has passed the keys. N353: without a leader it can't, so a read that may go
- * back gets true then.
+ * Resolves once the deletion has passed the keys, with the guard of the next attempt. N353: without a leader it can't,
+ * so a read that may go back then sees the state before it.
  * @throws CaucusError `timeout`, `overloaded` or `unavailable`
  */
 async function awaitDeletion(
   { clock, deletionWaits, knowsLeader, require }: ReadPathParts,
   deferral: Deferral,
   options: ReadOptions,
-  { bytes, deadlineMs, mayGoBack }: { bytes: number; deadlineMs: number; mayGoBack: boolean },
-): Promise<boolean> {
-  // A backup would otherwise fail beside every deletion that takes more than a few seconds.
-  const isLong = options.needsAllKeys === true;
-  const endMs = isLong ? resultDeadlineOf(clock, options, deadlineMs) : deadlineMs;
+  { bytes, deadlineMs, isPatient, mayGoBack }: DeletionWait,
+): Promise<Guard> {
+  const endMs = isPatient ? resultDeadlineOf(clock, options, deadlineMs) : deadlineMs;
   for (;;) {
     require();
-    if (mayGoBack && !knowsLeader()) return true;
+    if (mayGoBack && !knowsLeader()) return GUARD_BEFORE;
     const nowMs = clock.monotonicMs();
     if (nowMs >= endMs) throw waitedTooLong(deferral);
-    if (isLong) options.context?.check();
-    const untilMs = mayGoBack || isLong ? Math.min(endMs, nowMs + LOOK_EVERY_MS) : endMs;
-    if (await deletionWaits.wait(deferral, bytes, untilMs)) return false;
+    if (isPatient) options.context?.check();
+    const untilMs = mayGoBack || isPatient ? Math.min(endMs, nowMs + LOOK_EVERY_MS) : endMs;
+    if (await deletionWaits.wait(deferral, bytes, untilMs)) return GUARD;
   }
 }

@@ -20,12 +20,13 @@ import {
   readLock,
   readQuotas,
   requiredPermissions,
+  type StateReader,
   TO_HAVE_LEASES,
   type TransactResult,
   type Txn,
   toHave,
 } from "@caucus/kv";
-import { covers, stateBefore } from "@caucus/kv/internal";
+import { checkPassed, covers } from "@caucus/kv/internal";
 import {
   closedBy,
   type KeyWatch,
@@ -47,17 +48,26 @@ import type {
   WriteOptions,
 } from "../api/kv-service.ts";
 import type {
+  LeaseIds,
   LeaseKeys,
   LeaseListing,
   LeaseOptions,
   LeaseReading,
   LeaseRenewal,
   Leases,
+  LeaseTimes,
 } from "../api/lease-service.ts";
 import type { ConsulReads } from "../api/member/consul-reads.ts";
 import { contextOf, type RequestContext } from "../api/request-context.ts";
-import { readPage, readPageBefore } from "../readers/list-pages.ts";
-import { checkLease, leaseListing, leaseReading, unknownLease } from "../replica/lease-reads.ts";
+import { readPage } from "../readers/list-pages.ts";
+import {
+  checkLease,
+  leaseIds,
+  leaseListing,
+  leaseReading,
+  leaseTtlMs,
+  unknownLease,
+} from "../replica/lease-reads.ts";
 import { checkKey, checkLimit, checkList, readHistory, readKey } from "../replica/state-reads.ts";
 import type { ReadTask } from "../runtime/readers.ts";
 import type { Authorizer } from "./authorizer.ts";
@@ -107,32 +117,26 @@ export class Store implements KeyValues, Leases {
       workClass: "long",
       validate: () => this.#oldValues?.checkCommand(command),
       bytes: () => expectedResultBytes(state, command),
-      hasPast: true,
-      query(_context, deadlineMs, isBefore) {
+      query(_state, scope) {
         const answer = (found: Parameters<typeof readResult>[0]): TransactResult => {
           const result = readResult(found);
           slices.owe(answerBytes(result));
           return result;
         };
-        const found = longReads.read(
-          (reader) => readInSteps(reader, command),
-          deadlineMs,
-          isBefore,
-        );
+        const found = longReads.read((reader) => readInSteps(reader, command), scope);
         return found instanceof Promise ? found.then(answer) : answer(found);
       },
     });
   }
 
   get(key: Uint8Array, options: ReadOptions = {}): Promise<KeyReading> {
-    const { slices, state } = this.#parts;
+    const { slices } = this.#parts;
     return this.#read(options, {
       required: [onKeys("read", { key })],
       workClass: "ordinary",
       validate: () => checkKey(key),
-      hasPast: true,
-      query: (_context, _deadlineMs, isBefore) => {
-        const reading = readKey(isBefore ? stateBefore(state) : state, key, options.revision);
+      query: (state) => {
+        const reading = readKey(state, key, options.revision);
         if (options.revision !== undefined) this.#oldValues?.checkKey(key, reading);
         slices.owe(reading.record?.value.length ?? 0);
         return reading;
@@ -154,11 +158,10 @@ export class Store implements KeyValues, Leases {
       // A list of one present key is as short as a `get`. Each blocking query on a prefix reads two.
       workClass: limit === 1 && options.revision === undefined ? "ordinary" : "long",
       validate: () => checkList(range, limit),
-      hasPast: true,
-      query: (context, _deadlineMs, isBefore) => {
+      query: (_state, { context, guard }) => {
         const check = (): void => this.#checkWanted(context);
         const find = (): KeyListing | Promise<KeyListing> =>
-          (isBefore ? readPageBefore : readPage)(parts, range, limit, options, check);
+          readPage(parts, range, limit, options, { check, guard });
         const page = this.#oldValues?.list(range, options, check, find) ?? find();
         if ((options.count ?? options.counts) === undefined) return page;
         return Promise.resolve(page).then((found) => counted(found, context));
@@ -179,7 +182,7 @@ export class Store implements KeyValues, Leases {
       required: [onKeys("read", claimRange(lock))],
       workClass: "ordinary",
       validate: () => checkKey(lock),
-      query: () => readLock(this.#parts.state, lock),
+      query: (state) => readLock(state, lock),
     });
   }
 
@@ -188,10 +191,20 @@ export class Store implements KeyValues, Leases {
       required: [],
       needsNoQuorum: true,
       workClass: "ordinary",
-      hasPast: true,
-      query: (_context, _deadlineMs, isBefore) => {
-        const { isHistoryTooLarge, state } = this.#parts;
-        return readHistory(isBefore ? stateBefore(state) : state, isHistoryTooLarge?.());
+      query: (state) => readHistory(state, this.#parts.isHistoryTooLarge?.()),
+    });
+  }
+
+  completeHistory(options: ReadOptions = {}): Promise<HistoryReading> {
+    return this.#read(options, {
+      required: [],
+      needsNoQuorum: true,
+      workClass: "ordinary",
+      // A backup would otherwise fail beside every deletion that takes more than a few seconds.
+      isPatient: true,
+      query: (state) => {
+        checkPassed(state, ALL_KEYS, options.revision);
+        return readHistory(state, this.#parts.isHistoryTooLarge?.());
       },
     });
   }
@@ -201,13 +214,14 @@ export class Store implements KeyValues, Leases {
     input: Input,
     options: TaskOptions,
   ): Promise<Result> {
-    const { readers, state } = this.#parts;
+    const { readers } = this.#parts;
+    const { range } = options;
     return this.#read(options, {
-      required: options.range ? [onKeys("read", options.range)] : [],
+      required: range ? [onKeys("read", range)] : [],
       workClass: "long",
-      query: (context) => {
+      query: (state, { context }) => {
         const check = (): void => this.#checkWanted(context);
-        return readers.run(task, input, { state, revision: currentRevision(state), check });
+        return readers.run(task, input, { state, revision: currentRevision(state), range, check });
       },
     });
   }
@@ -220,7 +234,7 @@ export class Store implements KeyValues, Leases {
       required: [toHave(mayOperate ? "cluster:operate" : "cluster:view")],
       needsNoQuorum: true,
       workClass: "ordinary",
-      query: () => readQuotas(this.#parts.state),
+      query: readQuotas,
     });
     if (authorizer?.principal?.kind !== "acl") return quotas;
     return quotas.filter(
@@ -266,19 +280,13 @@ export class Store implements KeyValues, Leases {
         checkLease(lease);
         checkLimit(keys.limit, 0);
       },
-      async query() {
-        let reading = leaseReading(
-          parts.state,
-          lease,
-          { ...keys, isShown },
-          [],
-          options.ignoresKeys,
-        );
+      async query(state) {
+        let reading = leaseReading(state, lease, { ...keys, isShown });
         while (reading.isCut) {
           const [found, from] = [reading.keys, reading.nextKey as Uint8Array];
           reading = await parts.slices.call("long", () => {
             parts.require();
-            return leaseReading(parts.state, lease, { ...keys, from, isShown }, found);
+            return leaseReading(state, lease, { ...keys, from, isShown }, found);
           });
         }
         return { ...reading, remainingMs: await parts.remainingMs(lease) };
@@ -286,7 +294,32 @@ export class Store implements KeyValues, Leases {
     });
   }
 
+  getLeaseTime(lease: bigint, options: LeaseOptions = {}): Promise<LeaseTimes> {
+    return this.#read(options, {
+      required: [{ kind: "lease", lease }],
+      workClass: "ordinary",
+      validate: () => checkLease(lease),
+      query: async (state) => {
+        const ttlMs = leaseTtlMs(state, lease);
+        return { ttlMs, remainingMs: await this.#parts.remainingMs(lease) };
+      },
+    });
+  }
+
   listLeases(after: bigint, limit: number, options: LeaseOptions = {}): Promise<LeaseListing> {
+    return this.#listLeases(leaseListing, after, limit, options);
+  }
+
+  listLeaseIds(after: bigint, limit: number, options: LeaseOptions = {}): Promise<LeaseIds> {
+    return this.#listLeases(leaseIds, after, limit, options);
+  }
+
+  #listLeases<Page>(
+    list: (state: StateReader, after: bigint, limit: number) => Page,
+    after: bigint,
+    limit: number,
+    options: LeaseOptions,
+  ): Promise<Page> {
     return this.#read(options, {
       required: [{ kind: "right", right: "leases:manage", isWaivedByEtcd: true }],
       workClass: "long",
@@ -294,7 +327,7 @@ export class Store implements KeyValues, Leases {
         checkLease(after, 0n);
         checkLimit(limit, 1);
       },
-      query: () => leaseListing(this.#parts.state, after, limit, options.ignoresKeys),
+      query: (state) => list(state, after, limit),
     });
   }
 
@@ -302,10 +335,9 @@ export class Store implements KeyValues, Leases {
   listLocks(after: Uint8Array, limit: number, options: LeaseOptions = {}): Promise<LockListing> {
     return this.#read(options, {
       required: [toHave("leases:manage"), onKeys("read", ALL_KEYS)],
-      checksDeletion: true,
       workClass: "long",
       validate: () => checkLimit(limit, 1),
-      query: () => listLocks(this.#parts.state, after, limit),
+      query: (state) => listLocks(state, after, limit),
     });
   }
 

@@ -80,7 +80,7 @@ export function writerOf(
       };
       context.logIndex = UNFINISHED;
       let outcome = await submit(deadlineMs);
-      if (outcome.kind === "failed" && outcome.deferred !== undefined) {
+      if (outcome.kind === "deferred") {
         const resultDeadlineMs = resultDeadlineOf(clock, options, deadlineMs);
         const bytes = data.length + resultBytes;
         const write = { bytes, context, deadlineMs, resultDeadlineMs, submit };

@@ -27,7 +27,7 @@ describe("the words of a failed write", () => {
   it("N52: each says who and why, in a sentence of its own", () => {
     const sentences = replies.map((reply) => {
       const attempt = attemptOf(decodeReply(reply), 7);
-      assert.ok(attempt.kind !== "applied");
+      assert.ok("error" in attempt);
       return attempt.error.message;
     });
     assert.equal(new Set(sentences).size, replies.length);

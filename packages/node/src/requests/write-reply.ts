@@ -19,18 +19,14 @@ export type WriteOutcome =
       readonly term: Term;
       readonly result: ExecutedResult;
     }
-  | FailedWrite;
-
-interface FailedWrite {
-  readonly kind: "failed";
-  readonly error: CaucusError;
-  /** @internal Set if the state has deferred its answer at this entry. Only `write-path.ts` goes on from there. */
-  readonly deferred?: {
-    readonly deferral: Deferral;
-    readonly index: LogIndex;
-    readonly term: Term;
-  };
-}
+  | { readonly kind: "failed"; readonly error: CaucusError }
+  /** The state has deferred its answer at this entry. `deferred-writes.ts` goes on from there. */
+  | {
+      readonly kind: "deferred";
+      readonly index: LogIndex;
+      readonly term: Term;
+      readonly deferral: Deferral;
+    };
 
 /** The result of one attempt: final, or nothing was appended and the write may be tried again. */
 export type Attempt =
@@ -91,10 +87,9 @@ export function decodeReply(reply: ForwardedReply): LeaderReply {
 export function attemptOf(reply: LeaderReply, leader: number | undefined): Attempt {
   if (reply.kind === "applied") {
     const { index, result, term } = reply;
-    if (result.kind !== "refused") return { kind: "applied", index, term, result };
-    const { deferral } = result;
-    const error = commandError(result);
-    return { kind: "failed", error, ...(deferral && { deferred: { deferral, index, term } }) };
+    if (result.kind === "refused") return { kind: "failed", error: commandError(result) };
+    if (result.kind !== "deferred") return { kind: "applied", index, term, result };
+    return { kind: "deferred", index, term, deferral: result.deferral };
   }
   const kind = mayBeSentAgain(reply, leader) ? "not-appended" : "failed";
   return { kind, error: replyError(reply, leader) };

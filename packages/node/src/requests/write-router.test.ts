@@ -85,7 +85,7 @@ class Harness {
     const [outcome, ...more] = this.outcomes;
     assert.equal(more.length, 0, "one answer");
     if (outcome === undefined) return "open";
-    if (outcome.kind === "applied") return "applied";
+    if (outcome.kind !== "failed") return outcome.kind;
     return `${outcome.error.code} ${outcome.error.outcome}`;
   }
 }

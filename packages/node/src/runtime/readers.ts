@@ -1,7 +1,7 @@
 /** N220: runs the steps of a long read on a reader thread, or else in turns of the event loop. */
 import { CaucusError } from "@caucus/base";
-import type { StateReader } from "@caucus/kv";
-import { completeRevision } from "@caucus/kv/internal";
+import type { KeyRange, StateReader } from "@caucus/kv";
+import { completeRevision, deletionIn, openDeletion } from "@caucus/kv/internal";
 import type { Loadable, ReaderJob, ReaderThreads } from "@caucus/storage/internal";
 import type { TimeSlices } from "./time-slices.ts";
 
@@ -18,6 +18,8 @@ export interface ReadScope {
   readonly state: StateReader;
   /** The newest revision that the task reads. The state must have it. */
   readonly revision: number;
+  /** The keys that the task reads. Default: any. */
+  readonly range?: KeyRange | undefined;
   /** Called before each step. It throws if the read is no longer wanted, or the store may be closed. */
   readonly check: () => void;
   /** Awaited after each step but the last. */
@@ -69,14 +71,17 @@ export class Readers {
 
   /**
    * Resolves with undefined if the caller must read by itself: the disk is slow, the state was replaced,
-   * or the task has thrown. So only the main thread makes errors, and a view can still serve its revision.
+   * a deletion is in the way, or the task has thrown. So only the main thread makes errors, and a view can still serve its revision.
    * @throws CaucusError `unavailable` if the thread dies
    */
   async onThread<Result>(
     functions: readonly Loadable[],
     input: unknown,
-    { check, pause, revision, state }: ReadScope,
+    { check, pause, range, revision, state }: ReadScope,
   ): Promise<{ readonly result: Result } | undefined> {
+    // N350: a thread has no guard.
+    const deletion = range === undefined ? openDeletion(state) : deletionIn(state, range);
+    if (deletion !== undefined && deletion.revision <= revision) return undefined;
     if (revision > this.#storedRevision) {
       check();
       const applied = completeRevision(state);

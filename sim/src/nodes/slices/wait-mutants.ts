@@ -5,14 +5,12 @@ const kv = patchesOf("kv");
 const node = patchesOf("node");
 
 const READ = "requests/read-path";
-const PASSED = "checkPassed(state, rangeOf(each.keys), revision);";
+const READER = "core/deletions/guarded-reader";
 
 export const WAIT_MUTANTS: readonly Mutant[] = [
   mutant(
     "waits: a second deletion replaces the first",
     kv("core/deletions/sliced-deletion", "earlier !== undefined", "false"),
-    // A deferral has this reason, so the guard would defer the command all the same.
-    kv("core/deletions/deletion-guard", ' || result.reason === "too-many-keys"', ""),
   ),
   mutant(
     "waits: the next holder is fenced out",
@@ -26,11 +24,22 @@ export const WAIT_MUTANTS: readonly Mutant[] = [
       "compactedRevision > deletion",
     ),
   ),
-  mutant("waits: a read sees half a deletion", node(READ, PASSED, ";")),
-  mutant("waits: every read waits", node(READ, PASSED, "checkPassed(state, ALL_KEYS, revision);")),
+  mutant("waits: a read sees half a deletion", kv(READER, "checkKeyRow(deletion, key);", ";")),
+  mutant(
+    "waits: every read waits",
+    kv(
+      READER,
+      "checkKeyRow(deletion, key);",
+      "throw new DeletionInTheWay(deletion, deletion.rest);",
+    ),
+  ),
   mutant(
     "waits: a read of the past waits",
-    node(READ, "hasPast ? options.revision : undefined", "undefined"),
+    node(
+      "readers/list-pages",
+      "checkPassed(state, query, revision);",
+      "checkPassed(state, query);",
+    ),
   ),
   mutant(
     "waits: a local read waits without a leader",
@@ -42,23 +51,19 @@ export const WAIT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "waits: a transaction reads half a deletion",
-    kv(
-      "core/txn/execute-txn",
-      "executeTxn(guardedCopy(reader)",
-      "executeTxn(new PendingState(reader)",
-    ),
+    node("requests/long-reads", "given(guard(reader))", "given(reader)"),
   ),
   mutant(
     "waits: a lease shows deleted keys",
-    node("replica/lease-reads", "checkLeasePassed(state, lease);\n    const", ";\n    const"),
+    node(
+      "requests/store",
+      "leaseReading(state, lease, { ...keys, isShown })",
+      "leaseReading(parts.state, lease, { ...keys, isShown })",
+    ),
   ),
   mutant(
     "waits: a list of leases counts deleted keys",
-    node(
-      "replica/lease-reads",
-      "checkLeasePassed(state, lease);\n            return",
-      ";\n            return",
-    ),
+    kv(READER, "for (const { key } of rows)", "for (const { key } of [])"),
   ),
   mutant(
     "waits: a lease is renewed without its key",

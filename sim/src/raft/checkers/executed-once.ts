@@ -26,7 +26,7 @@ export function executedOnce(
     applied(node, { entry }, result) {
       const write = entry.kind === "command" ? writeOf(entry) : undefined;
       // A refused write was not executed, or its result is not kept any more.
-      if (write === undefined || result.startsWith("refused")) return;
+      if (write === undefined || /^(refused|deferred)/.test(result)) return;
       const { command, name } = write;
       const first = executions.get(name);
       const isMeant =

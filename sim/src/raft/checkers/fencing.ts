@@ -5,7 +5,7 @@ import type { KeyRecords, ReferenceState } from "../reference-state.ts";
 import type { RaftChecker } from "./raft-checker.ts";
 
 /** The results of commands that have not looked at the lock, or will come again. */
-const NOT_RUN = /^refused (state-level|session-|sequence-|\S+ (touches|uncounted))/;
+const NOT_RUN = /^(refused (state-level|session-|sequence-)|deferred (touches|uncounted))/;
 
 /**
  * K72, K73, K74: the key with the least create revision holds a lock. Only its token writes, only it

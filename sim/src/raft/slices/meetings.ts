@@ -49,6 +49,6 @@ function countStep(step: SlicedStep, counters: Meetings): void {
   const reason = deferralOf(sliced.result)?.cause === "touches" ? reasonOf(step) : undefined;
   if (reason !== undefined) counters.add(`open deletion meets a ${reason}`);
   const namesKeys = requiredPermissions(command).some(({ kind }) => kind === "keys");
-  if (namesKeys && sliced.result?.kind !== "refused")
+  if (namesKeys && sliced.result?.kind !== "refused" && sliced.result?.kind !== "deferred")
     counters.add("open deletion meets a bystander");
 }

@@ -75,6 +75,7 @@ export class RangeDraw {
   }
 
   answered(command: Command, result: CommandResult): void {
+    if (result.kind === "deferred") return;
     if (result.kind === "refused") {
       this.refused(command, result.reason === "lease-not-found");
       return;

@@ -34,12 +34,9 @@ const SLICES: readonly Mutant[] = [
 
 /** K191, K193 to K195. */
 const DEFERRALS: readonly Mutant[] = [
-  mutant("slices: a command gets a deleted key", kv(GUARD, "isInside(restRows, key)", "false")),
+  mutant("slices: a command gets a deleted key", kv(GUARD, "checkKeyRow(deletion, key);", "")),
   mutant("slices: a command scans deleted keys", kv(GUARD, "rows !== undefined", "false")),
-  mutant(
-    "slices: every key waits",
-    kv(GUARD, "isInside(restRows, key)", 'recordKind(key) === "data"'),
-  ),
+  mutant("slices: every key waits", kv(GUARD, " && isInside(deletion.rest, userKey(key))", "")),
   mutant(
     "slices: a lease outlives its deleted key",
     kv(GUARD, "decodeLease(value).isDisposable === true", "false"),

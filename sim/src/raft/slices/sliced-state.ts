@@ -100,7 +100,7 @@ function isTooNew({ result }: Side): boolean {
 }
 
 export function deferralOf(result: CommandResult | undefined): Deferral | undefined {
-  return result?.kind === "refused" ? result.deferral : undefined;
+  return result?.kind === "deferred" ? result.deferral : undefined;
 }
 
 /** Whether the deletion has yet to pass a key of [from, to). Without `to`, only the key `from` is meant. */

@@ -29,13 +29,12 @@ import type { StateCounters } from "../../model/state-records.ts";
 import { heldBytes, type StateReader } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import type { Executed } from "../command-type.ts";
-import { guardedCopy } from "../deletions/deletion-guard.ts";
 import { deleteLoneRange } from "../deletions/sliced-deletion.ts";
 import { loneTreeOf } from "../deletions/slicing.ts";
 import { findKeys, findRows } from "../keys/find-keys.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import { completeRecord, withoutValue } from "../keys/key-records.ts";
-import type { PendingState } from "../pending-state.ts";
+import { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { TxnLimits } from "../txn/txn-limits.ts";
 import { isDelayed, sweepDelays } from "./lock-delays.ts";
@@ -87,7 +86,7 @@ export function* executeConsulTxn(
 
 /** For a valid transaction in which every operation only reads. `reader` must not change meanwhile. */
 export function* readConsulTxn(reader: StateReader, command: RestrictedTxn): Steps<CommandResult> {
-  return (yield* executeConsulTxn(guardedCopy(reader), readCounters(reader), command)).result;
+  return (yield* executeConsulTxn(new PendingState(reader), readCounters(reader), command)).result;
 }
 
 class Draft {

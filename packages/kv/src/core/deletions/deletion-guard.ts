@@ -7,12 +7,13 @@ import type { Deferral, OpenDeletion } from "../../model/deletion.ts";
 import {
   attachmentBounds,
   dataBounds,
+  isDataKey,
   leaseId,
   recordKind,
   userKey,
 } from "../../model/key-layout.ts";
-import { commonPart, isInside, prefixEnd, rangeOf } from "../../model/key-range.ts";
-import { type CommandResult, deferredResult } from "../../model/result.ts";
+import { commonPart, isInside, type KeyRange, prefixEnd, rangeOf } from "../../model/key-range.ts";
+import type { CommandResult } from "../../model/result.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { decodeLease } from "../../wire/lease-codec.ts";
@@ -20,32 +21,38 @@ import { readQuotas } from "../auth/quota-records.ts";
 import type { RequiredPermission } from "../auth/required-permission.ts";
 import { type Executed, type Execution, inSteps } from "../command-type.ts";
 import { PendingState } from "../pending-state.ts";
-import { checkLeasePassed, DeletionInTheWay, openDeletion } from "./open-deletion.ts";
+import { checkLeasePassed, DeletionInTheWay } from "./open-deletion.ts";
 
-/** A copy of the state whose reads throw {@link DeletionInTheWay}. */
-export function guardedCopy(state: StateReader): PendingState {
-  const copy = new PendingState(state);
-  const deletion = openDeletion(state);
-  if (deletion === undefined) return copy;
+/** @throws DeletionInTheWay if this is the record of a key that the deletion has yet to pass */
+export function checkKeyRow(deletion: OpenDeletion, key: Uint8Array): void {
+  if (isDataKey(key) && isInside(deletion.rest, userKey(key)))
+    throw new DeletionInTheWay(deletion, rangeOf({ key: userKey(key) }));
+}
+
+/** @throws DeletionInTheWay if a scan could find such keys, or their attachments to a lease */
+export function checkKeyRows(state: StateReader, deletion: OpenDeletion, range: KeyRange): void {
   const { rest } = deletion;
   const restRows = dataBounds(rest.from, rest.to);
+  const rows = commonPart(restRows, range);
+  if (rows !== undefined) {
+    const to = rows.to === restRows.to ? rest.to : rows.to && userKey(rows.to);
+    throw new DeletionInTheWay(deletion, { from: userKey(rows.from), to });
+  }
+  if (recordKind(range.from) !== "attachment") return;
+  const lease = leaseId(range.from);
+  if (commonPart(attachmentBounds(lease, rest), range)) checkLeasePassed(state, lease);
+}
+
+/** A copy of the state whose reads throw {@link DeletionInTheWay}. */
+function guardedCopy(state: StateReader, deletion: OpenDeletion): PendingState {
+  const copy = new PendingState(state);
   copy.guard = {
     got(key, value) {
-      if (isInside(restRows, key))
-        throw new DeletionInTheWay(deletion, rangeOf({ key: userKey(key) }));
+      checkKeyRow(deletion, key);
       if (value && recordKind(key) === "lease" && decodeLease(value).isDisposable === true)
         checkLeasePassed(state, leaseId(key));
     },
-    scans(range) {
-      const rows = commonPart(restRows, range);
-      if (rows !== undefined) {
-        const to = rows.to === restRows.to ? rest.to : rows.to && userKey(rows.to);
-        throw new DeletionInTheWay(deletion, { from: userKey(rows.from), to });
-      }
-      if (recordKind(range.from) !== "attachment") return;
-      const lease = leaseId(range.from);
-      if (commonPart(attachmentBounds(lease, rest), range)) checkLeasePassed(state, lease);
-    },
+    scans: (range) => checkKeyRows(state, deletion, range),
   };
   return copy;
 }
@@ -57,8 +64,11 @@ export function* executeGuarded(
   execute: (copy: PendingState) => Execution,
 ): Steps<Executed> {
   const deletion = counters.deletion as OpenDeletion;
-  const defer = (deferral: Deferral): Executed => ({ result: deferredResult(deferral), counters });
-  const copy = guardedCopy(state);
+  const defer = (deferral: Deferral): Executed => ({
+    result: { kind: "deferred", deferral },
+    counters,
+  });
+  const copy = guardedCopy(state, deletion);
   let executed: Executed;
   try {
     executed = yield* inSteps(execute(copy));

@@ -55,11 +55,22 @@ export function checkPassed(reader: PointReader, range: KeyRange, revision?: num
     throw new DeletionInTheWay(deletion, range);
 }
 
+/** For a read that has made sure that an open deletion can't change its answer. */
+export function unguarded(reader: StateReader): StateReader {
+  return reader.unguarded ?? reader;
+}
+
+/** What to read the keys of `revision` from. Revisions before an open deletion's are complete, and need no guard. */
+export function readerAt(reader: StateReader, revision: number | undefined): StateReader {
+  if (revision === undefined || reader.unguarded === undefined) return reader;
+  return revision <= completeRevision(reader) ? reader.unguarded : reader;
+}
+
 /** Whether the open deletion has yet to take a key from the lease. */
 export function isLosingKeys(reader: StateReader, lease: bigint): boolean {
   const rest = openDeletion(reader)?.rest;
   if (rest === undefined) return false;
-  return reader.scan({ ...attachmentBounds(lease, rest), limit: 1 }).length > 0;
+  return unguarded(reader).scan({ ...attachmentBounds(lease, rest), limit: 1 }).length > 0;
 }
 
 /** Whether the end of the lease must wait for the open deletion. That of a session need not (K196). */

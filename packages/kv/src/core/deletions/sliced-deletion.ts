@@ -11,7 +11,7 @@ import {
 } from "../../model/deletion.ts";
 import { DELETIONS_KEY, dataBounds, eventsKey, userKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
-import { type CommandResult, deferredResult, type ExecutedResult } from "../../model/result.ts";
+import type { CommandResult, ExecutedResult } from "../../model/result.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
 import type { PointReader, StateReader, StateRecord } from "../../model/state-store.ts";
@@ -83,7 +83,10 @@ function begin(
   const keys = { from: new Uint8Array(from), to: to && new Uint8Array(to) };
   if (mustCount) {
     const { revision } = counters;
-    return { result: deferredResult({ cause: "uncounted", revision, keys }), counters };
+    return {
+      result: { kind: "deferred", deferral: { cause: "uncounted", revision, keys } },
+      counters,
+    };
   }
   if (reservedBytes > 0) spendSpace(state, reservedBytes);
   const revision = counters.revision + 1;
@@ -93,7 +96,7 @@ function begin(
   const deletion = { revision, from: keys.from, rest, keys: 0, part: 1, form, session, sequence };
   const grown = { revisions: history.revisions + 1, bytes: history.bytes + events.length };
   return {
-    result: deferredResult({ cause: "begun", revision, keys }),
+    result: { kind: "deferred", deferral: { cause: "begun", revision, keys } },
     counters: { ...counters, revision, history: { ...history, ...grown }, deletion },
   };
 }
@@ -139,7 +142,7 @@ export function resultOfDeletion(
   revision: number,
 ): ExecutedResult | undefined {
   const isMeant = (result: CommandResult): result is ExecutedResult =>
-    result.kind !== "refused" && result.revision === revision;
+    "revision" in result && result.revision === revision;
   return keptResults(reader).map(decodeResult).find(isMeant);
 }
 

@@ -16,6 +16,7 @@ import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { PointReader, StateReader, StateRecord } from "../../model/state-store.ts";
 import { decodeEvents, decodeStoredRecord } from "../../wire/record-codec.ts";
+import { readerAt } from "../deletions/open-deletion.ts";
 import { completeRecord } from "../keys/key-records.ts";
 import { RowCursor } from "../keys/row-cursor.ts";
 import { readCounters } from "../state-meta.ts";
@@ -48,10 +49,11 @@ export function revisionProblem(
 
 /** Returns the record that a key had at `revision`. Check {@link revisionProblem} first. */
 export function getRecordAt(
-  reader: StateReader,
+  state: StateReader,
   key: Uint8Array,
   revision: number,
 ): KeyRecord | undefined {
+  const reader = readerAt(state, revision);
   const bytes = reader.get(dataKey(key));
   const current = bytes === undefined ? undefined : decodeStoredRecord(bytes);
   if (current !== undefined && current.modRevision <= revision) {

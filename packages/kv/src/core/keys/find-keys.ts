@@ -13,6 +13,7 @@ import { compareBytes, type KeyRange, type KeySelection, rangeOf } from "../../m
 import type { StoredRecord } from "../../model/record.ts";
 import type { StateReader, StateRecord } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { readerAt } from "../deletions/open-deletion.ts";
 import { writtenBy } from "../history/history.ts";
 import { RowCursor } from "./row-cursor.ts";
 
@@ -27,11 +28,12 @@ export interface FoundKey {
  * because looking at them takes time too. Check `revisionProblem` first.
  */
 export function* findKeys(
-  reader: StateReader,
+  state: StateReader,
   { from, to }: KeyRange,
   revision?: number,
   wanted?: number,
 ): Generator<FoundKey, undefined> {
+  const reader = readerAt(state, revision);
   const bounds = dataBounds(from, to);
   const data = new RowCursor(reader, bounds.to, wanted);
   let row = data.seek(bounds.from);

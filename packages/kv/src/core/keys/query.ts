@@ -6,6 +6,7 @@ import type { KeyEntry } from "../../model/record.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { THRESHOLDS } from "../../model/thresholds.ts";
 import { NODE_RECORD } from "../../wire/state-codec.ts";
+import { readerAt } from "../deletions/open-deletion.ts";
 import { readCounters } from "../state-meta.ts";
 import { findKeys } from "./find-keys.ts";
 import { completeRecords, type StoredEntry, withoutValue } from "./key-records.ts";
@@ -68,7 +69,7 @@ export interface FoundPage extends Pick<KeyPage, "next"> {
 
 /** Unless it `isStrict`, the page has its first record, however small `bytesMax` is. */
 export function findPage(
-  reader: StateReader,
+  state: StateReader,
   query: ListQuery,
   bytesMax: number = LIST_BYTES_MAX,
   isStrict = false,
@@ -77,6 +78,7 @@ export function findPage(
   const found: StoredEntry[] = [];
   let bytes = 0;
   let looks = 0;
+  const reader = readerAt(state, query.revision);
   // The latest revision needs no look into the history.
   const isPast = query.revision !== undefined && query.revision !== currentRevision(reader);
   const revision = isPast ? query.revision : undefined;

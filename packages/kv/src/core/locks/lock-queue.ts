@@ -173,7 +173,7 @@ export interface LockListing {
   readonly next: Uint8Array | undefined;
 }
 
-/** The first locks that are held, of those with names above `after`. Throws if an open deletion has claims of one. */
+/** The first locks that are held, of those with names above `after`. */
 export function listLocks(reader: StateReader, after: Uint8Array, limit: number): LockListing {
   const rows = reader.scan({
     from: keyAfter(queueKey(after)),
@@ -182,9 +182,7 @@ export function listLocks(reader: StateReader, after: Uint8Array, limit: number)
   });
   const locks = rows.slice(0, limit).map(({ key, value }) => {
     const { first, length } = QUEUE_RECORD.decode(value);
-    const lock = queueLock(key);
-    checkPassed(reader, claimRange(lock));
-    return { lock, lease: first, waiters: length - 1 };
+    return { lock: queueLock(key), lease: first, waiters: length - 1 };
   });
   return { locks, next: rows.length > limit ? locks.at(-1)?.lock : undefined };
 }

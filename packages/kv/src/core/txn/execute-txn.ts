@@ -30,7 +30,6 @@ import {
   type Txn,
 } from "../../model/txn.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { guardedCopy } from "../deletions/deletion-guard.ts";
 import { deleteLoneRange } from "../deletions/sliced-deletion.ts";
 import { loneRangeOf } from "../deletions/slicing.ts";
 import { revisionProblem } from "../history/history.ts";
@@ -75,7 +74,7 @@ export function readTransaction(reader: StateReader, command: Txn): CommandResul
 
 /** {@link readTransaction} in steps, between which `reader` must not change. */
 export function* readInSteps(reader: StateReader, command: Txn): Steps<CommandResult> {
-  return (yield* executeTxn(guardedCopy(reader), readCounters(reader), command)).result;
+  return (yield* executeTxn(new PendingState(reader), readCounters(reader), command)).result;
 }
 
 /** Whether no branch of the transaction could change anything. */
