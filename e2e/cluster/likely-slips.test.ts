@@ -75,10 +75,10 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
 
   const password = join(scratchFolder(t), "password");
   writeFileSync(password, "secret \n");
-  const { err } = await run(
+  const { code, err } = await run(
     `export --etcd-snapshot ${password}.db --root-password-file ${password}`,
   );
-  assert.match(err, /ends with a blank/);
+  assert.match(`${code} ${err}`, /^2 .*--root-password-file has a blank/);
 });
 
 test("V27: an address that DNS can't serve is registered, with a warning", async () => {

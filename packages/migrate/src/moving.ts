@@ -10,7 +10,6 @@ import {
   keysText,
   type ProgressBar,
   readSmallFile,
-  warn,
 } from "@caucus/cli-base/internal";
 import { interruptible } from "@caucus/cli-base/internal/process";
 import type { importStore } from "@caucus/node";
@@ -117,14 +116,8 @@ async function readPem(path: string, what: string, parse: (pem: string) => void)
 }
 
 /** Drops only the end of the line, because blanks may belong to a password. */
-export async function readPassword(file: string, context: CommandContext): Promise<string> {
-  const password = (await readSmallFile(file)).replace(/\r?\n$/, "");
-  if (/^[ \t]|[ \t]$/.test(password))
-    warn(
-      context,
-      `the password in ${file} begins or ends with a blank, which counts as part of it`,
-    );
-  return password;
+export async function readPassword(file: string): Promise<string> {
+  return (await readSmallFile(file)).replace(/\r?\n$/, "");
 }
 
 export function usage(message: string): ExitError {

@@ -43,7 +43,7 @@ export async function importFromEtcd(
     keyFile: flags.etcdKeyFile,
   });
   const { directory, target, tls, url } = access;
-  const user = await userOf(flags, context);
+  const user = await userOf(flags);
   const level = flags.holdStateLevel;
   const place = { source: url, directory };
   const imported = await moving(access, ADVICE, context, async (options, bar) => {
@@ -146,12 +146,13 @@ async function textAt(url: string, tls: NodeTransportOptions): Promise<string> {
   return response?.text ?? "";
 }
 
-async function userOf(
-  { etcdPassword, etcdPasswordFile, etcdUser: name }: FromEtcdFlags,
-  context: CommandContext,
-): Promise<{ name: string; password: string } | undefined> {
+async function userOf({
+  etcdPassword,
+  etcdPasswordFile,
+  etcdUser: name,
+}: FromEtcdFlags): Promise<{ name: string; password: string } | undefined> {
   const password =
-    etcdPasswordFile === undefined ? etcdPassword : await readPassword(etcdPasswordFile, context);
+    etcdPasswordFile === undefined ? etcdPassword : await readPassword(etcdPasswordFile);
   if (name !== undefined && password !== undefined) return { name, password };
   if (name === undefined && password === undefined) return undefined;
   throw usage(

@@ -71,7 +71,7 @@ export async function exportEtcdFile(
 ): Promise<void> {
   if (given === "-") throw usage('--etcd-snapshot must name a file, not "-"');
   const path = resolve(given);
-  const rootPassword = await passwordIn(flags.rootPasswordFile, context);
+  const rootPassword = await passwordIn(flags.rootPasswordFile);
   const bar = createProgressBar({ sink: context.stderr });
   const run = async (signal: AbortSignal): Promise<SnapshotReport> => {
     refuseExisting(path);
@@ -196,12 +196,11 @@ function refuseExisting(path: string): void {
     throw usage(printable(`${path} exists already, and an export replaces no file`));
 }
 
-async function passwordIn(
-  file: string | undefined,
-  context: CommandContext,
-): Promise<string | undefined> {
+async function passwordIn(file: string | undefined): Promise<string | undefined> {
   if (file === undefined) return undefined;
-  const password = await readPassword(file, context);
+  const password = await readPassword(file);
+  if (/^[ \t]|[ \t]$/.test(password))
+    throw usage("--root-password-file has a blank before or after its password; remove it");
   if (/^[^\r\n]+$/.test(password) && Buffer.byteLength(password) <= PASSWORD_BYTES_MAX)
     return password;
   throw usage(`--root-password-file must have one line of 1 to ${PASSWORD_BYTES_MAX} bytes`);
