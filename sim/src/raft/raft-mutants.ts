@@ -290,7 +290,7 @@ const SNAPSHOTS: readonly Mutant[] = [
   ),
   mutant(
     "snapshot chunk not verified",
-    kv("wire/snapshot-codec", "if (checksumOf(body) !== checksum)", "if (false)"),
+    kv("wire/snapshot-codec", "if (crc32(body) !== checksum)", "if (false)"),
   ),
 ];
 

@@ -23,9 +23,6 @@ export const SNAPSHOT_CHUNK_BYTES_MAX: number = 2 * 1024 * 1024;
 
 const CHECKSUM_BYTES = 4;
 
-/** A host can give its native CRC-32, which is four times as fast. */
-type Crc32 = (bytes: Uint8Array, seed?: number) => number;
-
 /** Encodes the chunks of one snapshot, in order. */
 export class SnapshotChunkWriter {
   #sequence = 0;
@@ -33,10 +30,8 @@ export class SnapshotChunkWriter {
   #checksum = 0;
   #isFinished: boolean = false;
   readonly #level: number;
-  readonly #crc32: Crc32;
 
-  constructor(stateLevel: number, checksum: Crc32 = crc32) {
-    this.#crc32 = checksum;
+  constructor(stateLevel: number) {
     this.#level = stateLevel;
   }
 
@@ -65,9 +60,9 @@ export class SnapshotChunkWriter {
         writer.bytes(record.value);
       }
       this.#records += records.length;
-      this.#checksum = this.#crc32(writer.finish().subarray(start), this.#checksum);
+      this.#checksum = crc32(writer.finish().subarray(start), this.#checksum);
     }
-    writer.u32(this.#crc32(writer.finish()));
+    writer.u32(crc32(writer.finish()));
     return writer.finish();
   }
 }
@@ -81,10 +76,8 @@ export class SnapshotChunkReader implements PointReader {
   #lastKey: Uint8Array | undefined;
   readonly #descriptions = new Map<string, Uint8Array>();
   readonly #knownLevel: number;
-  readonly #crc32: Crc32;
 
-  constructor(knownLevel: number = KNOWN_STATE_LEVEL, checksum: Crc32 = crc32) {
-    this.#crc32 = checksum;
+  constructor(knownLevel: number = KNOWN_STATE_LEVEL) {
     this.#knownLevel = knownLevel;
   }
 
@@ -107,7 +100,7 @@ export class SnapshotChunkReader implements PointReader {
         `a snapshot chunk must have at most ${SNAPSHOT_CHUNK_BYTES_MAX} bytes, not ${chunk.length}`,
       );
     }
-    const reader = openChunk(chunk, this.#knownLevel, this.#crc32);
+    const reader = openChunk(chunk, this.#knownLevel);
     const sequence = reader.varint();
     if (sequence !== this.#sequence) {
       throw new DecodeError(`expected snapshot chunk ${this.#sequence}, not ${sequence}`);
@@ -150,7 +143,7 @@ export class SnapshotChunkReader implements PointReader {
     }
     items.end();
     this.#records += count;
-    if (count > 0) this.#checksum = this.#crc32(bytes, this.#checksum);
+    if (count > 0) this.#checksum = crc32(bytes, this.#checksum);
     return records;
   }
 
@@ -170,12 +163,11 @@ export class SnapshotChunkReader implements PointReader {
  * The positions of both must never change: a node stops when it reads an unknown level, so a
  * damaged chunk must never look like one with an unknown level.
  */
-function openChunk(chunk: Uint8Array, knownLevel: number, checksumOf: Crc32): ByteReader {
+function openChunk(chunk: Uint8Array, knownLevel: number): ByteReader {
   if (chunk.length < 1 + CHECKSUM_BYTES) throw new DecodeError("a snapshot chunk is truncated");
   const body = chunk.subarray(0, chunk.length - CHECKSUM_BYTES);
   const checksum = new ByteReader(chunk.subarray(body.length)).u32();
-  if (checksumOf(body) !== checksum)
-    throw new DecodeError("the checksum of a snapshot chunk is wrong");
+  if (crc32(body) !== checksum) throw new DecodeError("the checksum of a snapshot chunk is wrong");
   readFormatVersion(new ByteReader(body), "snapshot chunk", knownLevel);
   return new ByteReader(body.subarray(1));
 }

@@ -1,5 +1,5 @@
 /** The parts of a backup, and how they are framed (docs/wire/backup.md). */
-import { crc32 } from "node:zlib";
+import { crc32 } from "@caucus/base";
 import { STATE_LEVEL } from "@caucus/kv";
 import { MEMBERS_MAX } from "@caucus/raft";
 import {

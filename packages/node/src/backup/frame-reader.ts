@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { crc32 } from "node:zlib";
-import { DecodeError } from "@caucus/base";
+import { crc32, DecodeError } from "@caucus/base";
 import { otherThanBinary, SIGNATURE_BYTES } from "@caucus/base/internal";
 import { NewerFormatError, SNAPSHOT_CHUNK_BYTES_MAX } from "@caucus/kv";
 import {

@@ -1,8 +1,6 @@
-import { crc32 } from "node:zlib";
 import { CaucusError, DecodeError, printable } from "@caucus/base";
 import {
   checkRecord,
-  KNOWN_STATE_LEVEL,
   NewerFormatError,
   readAppliedPosition,
   readCounters,
@@ -37,7 +35,7 @@ export function readBackup(
   sink?: RecordSink,
 ): Promise<BackupSummary> {
   return withFrames(source, async (frames, manifest, format) => {
-    const chunks = new SnapshotChunkReader(KNOWN_STATE_LEVEL, crc32);
+    const chunks = new SnapshotChunkReader();
     let keys = 0;
     let ahead: Promise<Uint8Array> | undefined;
     while (!chunks.finished) {

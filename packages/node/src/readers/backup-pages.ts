@@ -1,5 +1,4 @@
 /** Reads one snapshot of the whole state, and encodes its pages for a backup. */
-import { crc32 } from "node:zlib";
 import { CaucusError } from "@caucus/base";
 import {
   type BackupPage,
@@ -36,7 +35,7 @@ export function* encodePages(
   pages: Iterable<BackupPage>,
   stateLevel: number,
 ): Generator<EncodedPage | undefined, undefined> {
-  const chunks = new SnapshotChunkWriter(stateLevel, crc32);
+  const chunks = new SnapshotChunkWriter(stateLevel);
   const encoded = ({ entries, records }: BackupPage): EncodedPage => ({
     chunk: chunks.chunk(records),
     digested: digestedBytes(entries),

@@ -9,7 +9,6 @@
  * N53: a state whose level this build does not know is never opened, installed or reached.
  */
 
-import { crc32 } from "node:zlib";
 import { assert, assertNever, CaucusError, type Steps, takeSteps } from "@caucus/base";
 import {
   type ApplyOutcome,
@@ -247,7 +246,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
   }
 
   receiveSnapshot(meta: SnapshotMeta): SnapshotReceiver {
-    const reader = new SnapshotChunkReader(this.#knownLevel, crc32);
+    const reader = new SnapshotChunkReader(this.#knownLevel);
     return new KvSnapshotReceiver(meta, this.#store.beginInstall(), reader, (level) => {
       this.#options.onUnknownLevel?.(unknownLevel(level, this.#knownLevel));
     });

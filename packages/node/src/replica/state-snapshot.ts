@@ -1,6 +1,5 @@
 /** Sends the replicated state as a snapshot, and checks a received one before it is installed. */
 
-import { crc32 } from "node:zlib";
 import { DecodeError } from "@caucus/base";
 import {
   compareBytes,
@@ -59,7 +58,7 @@ export class KvSnapshotSource implements SnapshotSource {
 
   constructor(snapshot: StateSnapshot) {
     this.#snapshot = snapshot;
-    this.#writer = new SnapshotChunkWriter(readStateLevel(snapshot), crc32);
+    this.#writer = new SnapshotChunkWriter(readStateLevel(snapshot));
     this.meta = readMeta(snapshot);
   }
 

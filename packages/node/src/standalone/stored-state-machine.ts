@@ -2,7 +2,6 @@
  * The state of an application in memory, with a checkpoint on disk whenever Raft wants to compact its
  * log. A restart loads the checkpoint, and Raft applies the entries after it (docs/wire/node.md).
  */
-import { crc32 } from "node:zlib";
 import { ByteReader, ByteWriter, CaucusError, DecodeError } from "@caucus/base";
 import {
   SNAPSHOT_CHUNK_BYTES,
@@ -105,7 +104,7 @@ export class StoredStateMachine<State, Result> implements StateMachine<Result> {
   }
 
   openSnapshot(): SnapshotSource {
-    const [records, chunks] = [this.#encode(), new SnapshotChunkWriter(FORMAT, crc32)];
+    const [records, chunks] = [this.#encode(), new SnapshotChunkWriter(FORMAT)];
     return {
       meta: this.#now.meta,
       next: () => (chunks.finished ? undefined : chunks.chunk(records.splice(0, 1))),
@@ -114,10 +113,7 @@ export class StoredStateMachine<State, Result> implements StateMachine<Result> {
   }
 
   receiveSnapshot(meta: SnapshotMeta): SnapshotReceiver {
-    const [chunks, generation] = [
-      new SnapshotChunkReader(FORMAT, crc32),
-      this.#store.beginInstall(),
-    ];
+    const [chunks, generation] = [new SnapshotChunkReader(FORMAT), this.#store.beginInstall()];
     const records: StateRecord[] = [];
     let received: Checkpoint<State> | undefined;
     const discard = (): void => {

@@ -1,4 +1,3 @@
-import { crc32 as nativeCrc32 } from "node:zlib";
 import { ByteReader, ByteWriter, CaucusError, crc32, DecodeError } from "@caucus/base";
 import type { Entry, EntryKind, LogIndex } from "@caucus/raft";
 
@@ -50,11 +49,8 @@ export function decodeLogRecord(index: LogIndex, record: Uint8Array): Entry {
 function checksum(index: LogIndex, record: Uint8Array): number {
   indexView.setUint32(0, index, true);
   indexView.setUint32(4, Math.floor(index / 0x100000000), true);
-  const sumOf = record.length < NATIVE_BYTES_MIN ? crc32 : nativeCrc32;
-  return sumOf(record.subarray(5), crc32(indexBytes));
+  return crc32(record.subarray(5), crc32(indexBytes));
 }
 
-/** For fewer bytes, calling native code costs more than it saves. */
-const NATIVE_BYTES_MIN = 256;
 const indexBytes = new Uint8Array(8);
 const indexView = new DataView(indexBytes.buffer);

@@ -1,5 +1,5 @@
 /** How both columns share LMDB's one tree (see docs/wire/storage.md). */
-import { crc32 } from "node:zlib";
+import { crc32 } from "@caucus/base";
 import type { ColumnName } from "../database/engine.ts";
 import { STORED_KEY_BYTES_MAX, type StoredRange } from "./environment.ts";
 
@@ -52,6 +52,5 @@ export function checkedValue(key: Uint8Array, stored: Uint8Array): Uint8Array | 
 }
 
 function checksumOf(key: Uint8Array, value: Uint8Array): number {
-  // zlib forgets the initial value if it is given an array without memory.
-  return value.length === 0 ? crc32(key) : crc32(value, crc32(key));
+  return crc32(value, crc32(key));
 }

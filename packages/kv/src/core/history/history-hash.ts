@@ -62,7 +62,6 @@ export class HistoryHash {
   /** The records of one step, whose large values are read together. */
   readonly #found: FoundRecord[] = [];
   readonly #head = new ByteWriter(256);
-  readonly #crc32: typeof crc32;
   #hash = 0;
   /**
    * The next record to look at: the one of `key` that the first revision from `ended` on has
@@ -74,9 +73,8 @@ export class HistoryHash {
   };
   #nextEvents: { readonly revision: number; readonly part: number };
 
-  /** `reader` must show the latest state in each step. `checksum` is a faster CRC-32, if there is one. */
-  constructor(reader: StateReader, span: RevisionSpan, checksum: typeof crc32 = crc32) {
-    this.#crc32 = checksum;
+  /** `reader` must show the latest state in each step. */
+  constructor(reader: StateReader, span: RevisionSpan) {
     this.#reader = reader;
     this.#span = span;
     this.#nextEvents = { revision: span.oldest, part: 0 };
@@ -146,7 +144,7 @@ export class HistoryHash {
     head.varint(ended);
     head.varint(value.length);
     if (consul !== undefined) CONSUL_FIELDS.write(head, consul);
-    this.#hash = this.#crc32(value, this.#crc32(head.finish(), this.#hash));
+    this.#hash = crc32(value, crc32(head.finish(), this.#hash));
   }
 
   /** Returns whether there are no more events. */
@@ -162,7 +160,7 @@ export class HistoryHash {
         this.#nextEvents = parseEventsKey(row.key);
         return false;
       }
-      this.#hash = this.#crc32(row.value, this.#crc32(row.key, this.#hash));
+      this.#hash = crc32(row.value, crc32(row.key, this.#hash));
       bytes += row.value.length;
       row = rows.seek(keyAfter(row.key));
     }
