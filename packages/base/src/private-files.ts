@@ -1,7 +1,7 @@
 /** Files and directories that only their owner can read, and that outlast a loss of power. */
 import { fchmodSync, fstatSync } from "node:fs";
-import { type FileHandle, mkdir, open, realpath, rename, rm, stat } from "node:fs/promises";
-import { dirname } from "node:path";
+import { type FileHandle, mkdir, open, realpath, rename, rm } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
 
 const [FILE_MODE, DIRECTORY_MODE] = [0o600, 0o700];
 
@@ -74,28 +74,11 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/**
- * Creates a directory and any missing parents. Does not use the `recursive` option of `mkdir`,
- * which never returns if a file system such as /proc reports "not found" for a new name.
- */
-export async function makeDirectory(path: string): Promise<void> {
-  // Asked first, because another process may create the parent just after the attempt has failed.
-  const hadParent = await isDirectory(dirname(path));
-  try {
-    await mkdir(path, DIRECTORY_MODE);
-  } catch (thrown) {
-    if (await isDirectory(path)) return;
-    const isParentMissing = (thrown as NodeJS.ErrnoException).code === "ENOENT";
-    if (!isParentMissing || hadParent) throw thrown;
-    await makeDirectory(dirname(path));
-    return await makeDirectory(path);
-  }
-  await syncDirectory(dirname(path));
-}
-
-async function isDirectory(path: string): Promise<boolean> {
-  return await stat(path).then(
-    (found) => found.isDirectory(),
-    () => false,
-  );
+/** Creates a directory and any missing parents. */
+export async function makeDirectory(given: string): Promise<void> {
+  // With a relative path, `mkdir` never returns if the working directory has been removed.
+  const path = resolve(given);
+  const first = await mkdir(path, { recursive: true, mode: DIRECTORY_MODE });
+  for (let made = path; first !== undefined && made.startsWith(first); made = dirname(made))
+    await syncDirectory(dirname(made));
 }

@@ -33,7 +33,6 @@ export {
 export { HELD_LEVELS } from "./data-directory/held-levels.ts";
 export { inodesText, withInodes } from "./data-directory/inodes.ts";
 export { isObject, jsonOf } from "./files/json-text.ts";
-export { makeDirectory } from "./files/make-directory.ts";
 export {
   readSecretRing,
   readSmallFile,

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
 import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -137,7 +136,7 @@ describe("a missing data directory", () => {
     const directory = join(root, "a", "b");
     await (await openStorage({ directory, label: 3 })).close();
     assert.equal((await stat(directory)).mode & 0o777, 0o700);
-    const notHere = existsSync("/proc/self") ? "/proc/caucus/node" : join(root, "file", "node");
+    const notHere = join(root, "file", "node");
     await writeFile(join(root, "file"), "");
     await assert.rejects(openStorage({ directory: notHere, label: 3 }), /mkdir/);
   });

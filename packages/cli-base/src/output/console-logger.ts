@@ -1,7 +1,7 @@
 /** The log of a node: its format, its level and its file. */
 
 import { createRequire } from "node:module";
-import { dirname } from "node:path";
+import { resolve } from "node:path";
 import {
   CaucusError,
   type LogFields,
@@ -15,7 +15,6 @@ import { terminalText } from "@caucus/base/internal";
 import { pino } from "pino";
 import type PinoPretty from "pino-pretty";
 import { ExitError, systemCode } from "../command/exit-codes.ts";
-import { makeDirectory } from "../files/make-directory.ts";
 
 /** The part of a stream that logs need. */
 export interface TextSink {
@@ -88,12 +87,13 @@ export function openLogFile(path: string, fallback: TextSink, ended?: AbortSigna
   };
   const open = (): ReturnType<typeof pino.destination> => {
     try {
-      makeDirectory(dirname(path));
       let isSaid = false;
-      return pino.destination({ dest: path, sync: true }).on("error", (error: unknown) => {
-        if (!isSaid) fallback.write(`caucus: ${say(error)}\n`);
-        isSaid = true;
-      });
+      return pino
+        .destination({ dest: resolve(path), mkdir: true, sync: true })
+        .on("error", (error: unknown) => {
+          if (!isSaid) fallback.write(`caucus: ${say(error)}\n`);
+          isSaid = true;
+        });
     } catch (thrown) {
       throw new ExitError("usage", say(thrown), thrown);
     }

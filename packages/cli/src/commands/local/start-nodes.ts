@@ -1,14 +1,8 @@
 /** Starts the nodes of a directory as separate processes, which outlive this one. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { accessSync, closeSync, constants } from "node:fs";
+import { accessSync, closeSync, constants, mkdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  EXIT_CODES,
-  ExitError,
-  type ExitName,
-  makeDirectory,
-  type ProgressBar,
-} from "@caucus/cli-base/internal";
+import { EXIT_CODES, ExitError, type ExitName, type ProgressBar } from "@caucus/cli-base/internal";
 import { checkPorts } from "@caucus/cli-base/internal/process";
 import { MAIN_PATH } from "../../main-path.ts";
 import { type ClusterDirectory, type LocalNode, openLog } from "./cluster-directory.ts";
@@ -55,7 +49,7 @@ export async function startNodes(
 
 function makeLogDirectory(path: string): void {
   try {
-    makeDirectory(path);
+    mkdirSync(path, { recursive: true });
     accessSync(path, constants.W_OK);
   } catch (thrown) {
     const reason = thrown instanceof Error ? thrown.message : String(thrown);
