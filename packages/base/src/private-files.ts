@@ -9,9 +9,9 @@ const [FILE_MODE, DIRECTORY_MODE] = [0o600, 0o700];
 export async function saveWhole<Result>(
   path: string,
   fill: (file: FileHandle, part: string) => Promise<Result>,
-): Promise<Result> {
   // Two runs may overlap, as those of cron do.
-  const part = `${path}.${crypto.randomUUID().slice(0, 8)}.part`;
+  part = `${path}.${crypto.randomUUID().slice(0, 8)}.part`,
+): Promise<Result> {
   const file = await open(part, "wx", FILE_MODE);
   try {
     const result = await fill(file, part);

@@ -1,22 +1,15 @@
-import { open, rename, stat, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
-import { syncDirectory } from "@caucus/base/internal/files";
+import { rm, stat, writeFile } from "node:fs/promises";
+import { saveWhole } from "@caucus/base/internal/files";
 
 /** Replaces a file atomically: after a crash, it has either the old content or the new. */
 export async function replaceFile(
   path: string,
   content: Iterable<string> | Uint8Array,
 ): Promise<void> {
-  const temporary = `${path}.new`;
-  const file = await open(temporary, "w", 0o600);
-  try {
-    await writeFile(file, content);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(temporary, path);
-  await syncDirectory(dirname(path));
+  // With a fixed name, crashes leave at most one such file.
+  const part = `${path}.new`;
+  await rm(part, { force: true });
+  await saveWhole(path, (file) => writeFile(file, content), part);
 }
 
 /**
