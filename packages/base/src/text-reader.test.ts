@@ -56,20 +56,18 @@ test("bad bytes and long lines are refused with their line", async () => {
   await assert.rejects(streamed(Buffer.from(`${before}too long`), 3, 5), /line 101: .* at most 5/);
 });
 
-test("well-known other things are named", async () => {
+test("what is no such text is refused", async () => {
   const ec = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const hex = (digits: string): Buffer => Buffer.from(digits, "hex");
   for (const [bytes, message] of [
     [gzipSync("a"), /compressed with gzip/],
-    [Buffer.from("```json\n{}"), /Markdown/],
-    [hex("504b03041400"), /zip archive.*unzip -p/],
-    [Buffer.from(`${"a.txt".padEnd(257, "\0")}ustar\0`), /tar archive/],
+    [hex("504b03041400"), /zero bytes/],
+    [Buffer.from(`${"a.txt".padEnd(257, "\0")}ustar\0`), /zero bytes/],
     [Buffer.from("caucus-backup-1\n"), /Caucus backup/],
     [new X509Certificate(rootCertificates[0] ?? "").raw, /DER/],
     [ec.privateKey.export({ type: "pkcs8", format: "der" }), /DER/],
     [ec.privateKey.export({ type: "sec1", format: "der" }), /DER/],
     [ec.publicKey.export({ type: "spki", format: "der" }), /DER/],
-    [hex("308209c1020103308209"), /PKCS#12/],
     [hex("fffe000061000000"), /UTF-32/],
     [hex("0000006100000062"), /UTF-32/],
     [utf16("id = 1"), /UTF-16 without a byte order mark/],

@@ -7,6 +7,9 @@ import { CaucusError } from "./caucus-error.ts";
 import { otherThanText, SIGNATURE_BYTES } from "./file-signatures.ts";
 import { textCodecs } from "./text-codecs.ts";
 
+const NO_TEXT =
+  "it must be text in UTF-8, but has zero bytes; it may be compressed, encrypted, in DER instead of PEM, or in UTF-32, or UTF-16 without a byte order mark";
+
 interface Encoding {
   readonly name: "UTF-8" | "UTF-16";
   readonly decoder: InstanceType<typeof TextDecoder>;
@@ -89,12 +92,13 @@ function encodingOf(head: Uint8Array): Encoding {
   if (other !== undefined) throw refused(other);
   const decoderOf = (label: string): Encoding["decoder"] =>
     new (textCodecs().TextDecoder)(label, { fatal: true, ignoreBOM: true });
-  if (head[0] === 0xff && head[1] === 0xfe) {
+  if (head[0] === 0xff && head[1] === 0xfe && (head[2] !== 0 || head[3] !== 0)) {
     return { name: "UTF-16", decoder: decoderOf("utf-16le"), lineEnd: [10, 0] };
   }
   if (head[0] === 0xfe && head[1] === 0xff) {
     return { name: "UTF-16", decoder: decoderOf("utf-16be"), lineEnd: [0, 10] };
   }
+  if (head.subarray(0, SIGNATURE_BYTES).includes(0)) throw refused(NO_TEXT);
   return { name: "UTF-8", decoder: decoderOf("utf-8"), lineEnd: [10] };
 }
 

@@ -41,7 +41,7 @@ const VERIFY_SCHEMA = {
 } as const satisfies AnySchema;
 
 /** With its name and its tables, gzip takes more bytes than it gives at first. */
-const PACKED_HEAD_BYTES: number = 8 * SIGNATURE_BYTES;
+const PACKED_HEAD_BYTES: number = 4 * SIGNATURE_BYTES;
 
 type VerifyFlags = FlagsOf<typeof VERIFY_SCHEMA>;
 
