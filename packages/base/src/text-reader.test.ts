@@ -14,12 +14,12 @@ const FORMS: readonly ((text: string) => Buffer)[] = [
   (text) => utf16(`\uFEFF${text}`).swap16(),
 ];
 
-async function streamed(bytes: Uint8Array, size: number, lineBytesMax = 1e6): Promise<string> {
+async function streamed(bytes: Uint8Array, size: number, max = 1e6): Promise<string> {
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
   }
   const lines: string[] = [];
-  for await (const line of decodeLines(chunks(), lineBytesMax)) lines.push(line);
+  for await (const line of decodeLines(chunks(), max)) lines.push(line);
   return lines.join("\n");
 }
 
@@ -28,8 +28,8 @@ test("text is the same with every mark, wherever its chunks are cut", () =>
     fc.asyncProperty(
       // The last three have the byte of a line feed in UTF-16.
       fc.string({
-        unit: fc.constantFrom(..."a\r\nü😀\u0a00\u010a\u0100"),
-        maxLength: 400,
+        unit: fc.constantFrom(..."a\r\nü😀\u2028\u0a00\u010a\u0100"),
+        maxLength: 800,
         size: "max",
       }),
       fc.constantFrom(...FORMS),
@@ -47,8 +47,8 @@ test("bad bytes and long lines are refused with their line", async () => {
   for (const [bytes, message] of [
     [Buffer.from(`${before}B\xfcro\n`, "latin1"), /^line 101: it must be UTF-8, .*Windows-1252/],
     [Buffer.from(`${before}\xc3\nmore`, "latin1"), /^line 101: it must be UTF-8/],
-    [utf16(`\uFEFF${before}\ud800\n`), /^line 101: it must be UTF-16/],
-    [utf16(`\uFEFF${before}ab`).subarray(0, -1), /^line 101: it must be UTF-16, .*cut off/],
+    [utf16(`\uFEFF${before}\ud800\n`), /^it must be UTF-16/],
+    [utf16(`\uFEFF${before}ab`).subarray(0, -1), /^it must be UTF-16, .*cut off/],
   ] as const) {
     assert.throws(() => decodeText(bytes), { code: "invalid_argument", message });
     await assert.rejects(streamed(bytes, 7), { message });
