@@ -23,6 +23,7 @@ export {
   setMemory,
 } from "./memory-sizes.ts";
 export { partitionPoint } from "./partition-point.ts";
+export { peek } from "./peek.ts";
 export { isHost, placeIn, whyUnserved } from "./places.ts";
 export { terminalText } from "./printable.ts";
 export { Semaphore } from "./semaphore.ts";

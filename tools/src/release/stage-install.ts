@@ -23,8 +23,12 @@ interface Locked {
 /** What nobody runs, by its path within a library, or within the scope of our packages. */
 const UNUSED_OF_LIBRARY =
   /^(node_modules|tests?|__tests__|docs?|examples?|bench(marks?)?|coverage|\.[^/\\]+)$|\.(map|md|markdown|tsbuildinfo)$|(?<!\.d)\.[cm]?ts$/i;
-/** Only `@caucus/rpc/testing` needs the first, and only a compiler of C++ the second. */
-const UNUSED_LIBRARIES: ReadonlySet<string> = new Set(["@grpc/grpc-js", "node-addon-api"]);
+/** Only `@caucus/rpc/testing` needs the first, a compiler of C++ the second, and the runtime Bare the third. */
+const UNUSED_LIBRARIES: ReadonlySet<string> = new Set([
+  "@grpc/grpc-js",
+  "node-addon-api",
+  "bare-fs",
+]);
 /** Our declarations name the types of Node.js, which a user's project may lack. */
 const NODE_TYPES = "node_modules/@types/node";
 const LICENCE = /licen[cs]e|notice|copying/i;

@@ -3,70 +3,56 @@ import { createHash, hash } from "node:crypto";
 import { pipeline, Readable } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
 import { CaucusError, DecodeError } from "@caucus/base";
+import { peek, SIGNATURE_BYTES } from "@caucus/base/internal";
 import type { BackupManifest } from "./backup-format.ts";
 
-const GZIP_MAGIC = "\x1f\x8b";
+type Bytes = AsyncIterable<Uint8Array>;
+
 const [META, STATE, SUMS] = ["meta.json", "state.bin", "SHA256SUMS"];
 /** Tells our `meta.json` from Consul's own. */
 const META_START = '{"ID":"caucus-';
-const BLOCK_BYTES = 512;
-/** Where the fields of a header of tar begin. */
-const AT = { mode: 100, size: 124, checksum: 148, type: 156, magic: 257 } as const;
 const ZLIB_CHUNK_BYTES: number = 256 * 1_024;
 
-export function asConsulArchive(
-  backup: AsyncIterable<Uint8Array>,
-  manifest: BackupManifest,
-): Readable {
-  const tar = Readable.from(entriesOf(backup, manifest), { objectMode: false });
+export function asConsulArchive(backup: Bytes, manifest: BackupManifest): Readable {
   // The frames are compressed already. An error reaches the reader of the last stream.
-  return pipeline(tar, createGzip({ level: 0, chunkSize: ZLIB_CHUNK_BYTES }), () => {});
+  const gzip = createGzip({ level: 0, chunkSize: ZLIB_CHUNK_BYTES });
+  return pipeline(tarOf(backup, manifest), gzip, () => {});
 }
 
 /** tar needs the size of an entry first, so each piece is an entry. Consul joins those of one name. */
-async function* entriesOf(
-  backup: AsyncIterable<Uint8Array>,
-  { cluster, revision, term }: BackupManifest,
-): AsyncGenerator<Uint8Array> {
-  // The wrong size makes a real Consul refuse to restore this, before it touches its own state.
-  const meta = `${META_START}${cluster}","Version":1,"Index":${revision},"Term":${term},"Size":0}`;
-  yield entryOf(META, Buffer.from(meta));
-  const ofState = createHash("sha256");
-  for await (const bytes of backup) {
-    ofState.update(bytes);
-    yield entryOf(STATE, bytes);
+async function* tarOf(backup: Bytes, { cluster, revision, term }: BackupManifest): Bytes {
+  const tar = (await import("tar-stream")).pack();
+  const add = (name: string, content: Uint8Array | string): Promise<void> =>
+    new Promise((resolve, reject) => {
+      const done = (error?: Error | null): void => (error ? reject(error) : resolve());
+      tar.entry({ name, mode: 0o600 }, content, done).on("error", done);
+    });
+  async function fill(): Promise<void> {
+    // The wrong size makes a real Consul refuse to restore this, before it touches its own state.
+    const meta = `${META_START}${cluster}","Version":1,"Index":${revision},"Term":${term},"Size":0}`;
+    await add(META, meta);
+    const ofState = createHash("sha256");
+    for await (const bytes of backup) {
+      ofState.update(bytes);
+      await add(STATE, bytes);
+    }
+    await add(SUMS, `${hash("sha256", meta)}  ${META}\n${ofState.digest("hex")}  ${STATE}\n`);
+    tar.finalize();
   }
-  const sums = `${hash("sha256", meta)}  ${META}\n${ofState.digest("hex")}  ${STATE}\n`;
-  yield entryOf(SUMS, Buffer.from(sums));
-  yield Buffer.alloc(2 * BLOCK_BYTES);
-}
-
-function entryOf(name: string, content: Uint8Array): Buffer {
-  const header = Buffer.alloc(BLOCK_BYTES);
-  header.write(name);
-  header.write("0000600", AT.mode);
-  header.write(content.length.toString(8).padStart(11, "0"), AT.size);
-  header.fill(" ", AT.checksum, AT.type).write("0", AT.type);
-  header.write("ustar\x0000", AT.magic);
-  const checksum = header.reduce((sum, byte) => sum + byte);
-  header.write(`${checksum.toString(8).padStart(6, "0")}\0`, AT.checksum);
-  return Buffer.concat([header, content], BLOCK_BYTES + padded(content.length));
-}
-
-function padded(length: number): number {
-  return Math.ceil(length / BLOCK_BYTES) * BLOCK_BYTES;
+  fill().catch((thrown) => tar.destroy(thrown));
+  yield* tar as Bytes;
 }
 
 /** Takes off gzip, and then the archive, if there are such. Anything else passes. Throws DecodeError. */
-export function unwrapped(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export function unwrapped(source: Bytes): AsyncGenerator<Uint8Array> {
   return withoutArchive(withoutGzip(source));
 }
 
-async function* withoutGzip(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  await using input = new PieceReader(source);
-  if (!(await input.hasText(GZIP_MAGIC))) return yield* input.pieces();
+async function* withoutGzip(source: Bytes): Bytes {
+  const [head, all] = await peek(source, 2);
+  if (head[0] !== 0x1f || head[1] !== 0x8b) return yield* all;
   try {
-    yield* pipeline(input.pieces(), createGunzip({ chunkSize: ZLIB_CHUNK_BYTES }), () => {});
+    yield* pipeline(all, createGunzip({ chunkSize: ZLIB_CHUNK_BYTES }), () => {});
   } catch (thrown) {
     if (!String(Object(thrown).code).startsWith("Z_")) throw thrown;
     throw new DecodeError(`its gzip is damaged or cut off: ${CaucusError.from(thrown).message}`);
@@ -74,63 +60,18 @@ async function* withoutGzip(source: AsyncIterable<Uint8Array>): AsyncGenerator<U
 }
 
 /** The sums of the archive are passed over, because the backup has its own. */
-async function* withoutArchive(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  await using input = new PieceReader(source);
-  if (!(await input.hasText(`${META}\0`)) || !(await input.hasText(META_START, BLOCK_BYTES)))
-    return yield* input.pieces();
-  for (;;) {
-    const header = await input.peek(BLOCK_BYTES);
-    if (header.length < BLOCK_BYTES) return;
-    const size = Number.parseInt(
-      /^[0-7]+/.exec(header.toString("latin1", AT.size, AT.size + 11))?.[0] ?? "0",
-      8,
-    );
-    const stateBytes = (await input.hasText(`${STATE}\0`)) ? size : 0;
-    await input.skip(BLOCK_BYTES);
-    yield* input.pieces(stateBytes);
-    await input.skip(padded(size) - stateBytes);
-  }
-}
-
-/** Reads bytes that come in pieces of any size. Each method gives fewer bytes once the source has ended. */
-class PieceReader {
-  readonly #source: AsyncIterator<Uint8Array>;
-  #rest: Buffer = Buffer.alloc(0);
-
-  constructor(source: AsyncIterable<Uint8Array>) {
-    this.#source = source[Symbol.asyncIterator]();
-  }
-
-  async peek(length: number): Promise<Buffer> {
-    while (this.#rest.length < length) {
-      const { done, value } = await this.#source.next();
-      if (done === true) break;
-      this.#rest =
-        this.#rest.length === 0
-          ? Buffer.from(value.buffer, value.byteOffset, value.length)
-          : Buffer.concat([this.#rest, value]);
-    }
-    return this.#rest.subarray(0, length);
-  }
-
-  async hasText(latin1: string, offset = 0): Promise<boolean> {
-    return (await this.peek(offset + latin1.length)).toString("latin1", offset) === latin1;
-  }
-
-  async *pieces(length: number = Number.POSITIVE_INFINITY): AsyncGenerator<Uint8Array> {
-    for (let left = length; left > 0 && (await this.peek(1)).length > 0; ) {
-      const piece = this.#rest.subarray(0, left);
-      this.#rest = this.#rest.subarray(piece.length);
-      left -= piece.length;
-      yield piece;
-    }
-  }
-
-  async skip(length: number): Promise<void> {
-    for await (const _ of this.pieces(length));
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#source.return?.();
+async function* withoutArchive(source: Bytes): AsyncGenerator<Uint8Array> {
+  const [name, named] = await peek(source, META.length);
+  if (!Buffer.from(name).includes(META)) return yield* named;
+  const [head, all] = await peek(named, SIGNATURE_BYTES);
+  if (!Buffer.from(head).includes(META_START)) return yield* all;
+  const tar = (await import("tar-stream")).extract();
+  const input = Readable.from(all, { objectMode: false });
+  try {
+    for await (const entry of pipeline(input, tar as never, () => {}) as typeof tar)
+      for await (const bytes of entry as Bytes) if (entry.header.name === STATE) yield bytes;
+  } catch (thrown) {
+    if (thrown === input.errored) throw thrown;
+    throw new DecodeError(`its tar is damaged or cut off: ${CaucusError.from(thrown).message}`);
   }
 }

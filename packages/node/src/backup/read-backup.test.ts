@@ -18,7 +18,7 @@ import { assertDamageIsFound, frameOffsets, inPieces } from "../../testing/backu
 import { encodePages } from "../readers/backup-pages.ts";
 import { type BackupManifest, encodeFrame, formatAt, magicOf } from "./backup-format.ts";
 import { asConsulArchive } from "./consul-archive.ts";
-import { readBackup } from "./read-backup.ts";
+import { readBackup, readManifest } from "./read-backup.ts";
 import { restoreInto } from "./restore-backup.ts";
 import { writeBackup } from "./write-backup.ts";
 
@@ -139,6 +139,32 @@ test("a backup is read in Consul's archive and in gzip, unless that is cut or al
     for (const file of [altered, archive.subarray(0, at)])
       await assert.rejects(readBackup(inPieces(file)), /the backup fails at offset/);
   }
+});
+
+test("an archive passes on the error of its source, and closes the source if its reader stops", async () => {
+  const backup = await backupOf({});
+  const tar = gunzipSync(await buffer(asConsulArchive(Readable.from([backup]), MANIFEST)));
+  const failure = new Error("the disk fails");
+  async function* failing(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+    yield bytes;
+    throw failure;
+  }
+  await assert.rejects(buffer(asConsulArchive(failing(backup), MANIFEST)), failure);
+  await assert.rejects(readBackup(failing(tar.subarray(0, 1_600))), failure);
+  await assert.rejects(readBackup(inPieces(tar.subarray(0, 1_600))), /fails at offset.*cut off/);
+
+  const endless = (bytes: Uint8Array): Readable =>
+    new Readable({
+      read() {
+        this.push(bytes);
+      },
+    }).on("error", () => {});
+  const closed = (stream: Readable) => new Promise((resolve) => stream.on("close", resolve));
+  const [written, read] = [endless(backup), endless(tar)];
+  const both = Promise.all([closed(written), closed(read)]);
+  for await (const _ of asConsulArchive(written, MANIFEST)) break;
+  await readManifest(read);
+  await both;
 });
 
 test("N144: a restore reads its keys back, and fails unless they have the digest of the backup", async () => {
