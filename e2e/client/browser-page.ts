@@ -6,10 +6,11 @@ import { installed } from "@caucus/cli/testing";
 import type * as Library from "@caucus/client";
 import type { JSHandle, Page } from "playwright-core";
 
-const PACKAGES = new URL("../../../packages/", import.meta.url);
+const ROOT = new URL("../../../", import.meta.url);
 const imports = {
-  "@caucus/base": "/base/dist/src/index.js",
-  "@caucus/client": "/client/dist/src/index.js",
+  "@caucus/base": "/packages/base/dist/src/index.js",
+  "@caucus/client": "/packages/client/dist/src/index.js",
+  "eventsource-parser": "/node_modules/eventsource-parser/dist/index.js",
 };
 const HTML = `<script type="importmap">${JSON.stringify({ imports })}</script>`;
 
@@ -35,7 +36,7 @@ export async function withPage(
   const server = createServer(async ({ url = "" }, response) => {
     const isScript = /^[\w/-]+\.js$/.test(url);
     response.setHeader("content-type", isScript ? "text/javascript" : "text/html");
-    response.end(isScript ? await readFile(new URL(`.${url}`, PACKAGES)) : HTML);
+    response.end(isScript ? await readFile(new URL(`.${url}`, ROOT)) : HTML);
   });
   await once(server.unref().listen(0, "127.0.0.1"), "listening");
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { type SentEvent, SentEventReader } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import type { NodeProcess, WatchMessageBody } from "@caucus/cli/testing";
+import { type SentEvent, SentEventReader } from "@caucus/http/testing";
 import { type Told, WatchCheck, type WatchFilter } from "./watch-check.ts";
 import type { WrittenHistory } from "./written-history.ts";
 

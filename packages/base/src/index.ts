@@ -33,7 +33,6 @@ export {
 export { holdsSecret, printable, withoutSecrets } from "./printable.ts";
 export type { Rng } from "./rng.ts";
 export { createSeededRng, nextInteger } from "./rng.ts";
-export { type SentEvent, SentEventReader } from "./sent-events.ts";
 export { SlabPool } from "./slab-pool.ts";
 export { finishSteps, type Steps, takeSteps } from "./steps.ts";
 export { compareTexts, latin1, lowerBound } from "./text-order.ts";

@@ -103,7 +103,7 @@ test("without the global text codecs, as under jsdom, the client writes bytes", 
   assert.equal(Object(node.seen[0]?.body).value, "ä");
 });
 
-test("a page without a bundler needs only @caucus/base in its import map", () => {
+test("a page without a bundler needs only two more packages in its import map", () => {
   const files = new Set([CLIENT, import.meta.resolve("@caucus/base")]);
   const packages = new Set<string>();
   for (const file of files) {
@@ -113,5 +113,5 @@ test("a page without a bundler needs only @caucus/base in its import map", () =>
       else packages.add(name);
     }
   }
-  assert.deepEqual([...packages], ["@caucus/base"]);
+  assert.deepEqual([...packages].sort(), ["@caucus/base", "eventsource-parser"]);
 });

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CaucusError, SentEventReader } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { SentEventReader } from "../testing/sent-events.ts";
 import { type Api, createApi, type Reply } from "./api.ts";
 import { SocketClient } from "./socket-client.ts";
 

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { test } from "node:test";
-import { SentEventReader } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { newRegistration, REGISTRY_LIMITS } from "@caucus/registry";
+import { SentEventReader } from "../testing/sent-events.ts";
 import { type RegistryNode, startRegistryNode } from "./registry-node.ts";
 
 const NODES = 50;

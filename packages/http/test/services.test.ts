@@ -5,8 +5,8 @@ import { readFile } from "node:fs/promises";
 import { get, type IncomingMessage } from "node:http";
 import { after, before, test } from "node:test";
 import type { InstanceBody, RegistryNodeBody, ServiceBody } from "@caucus/api";
-import { type SentEvent, SentEventReader } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { type SentEvent, SentEventReader } from "../testing/sent-events.ts";
 import {
   assertDocumented,
   documentOf,

@@ -1,6 +1,6 @@
 import { get, type IncomingMessage } from "node:http";
-import { type SentEvent, SentEventReader } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { type SentEvent, SentEventReader } from "./sent-events.ts";
 
 /** Reads a stream of Server-Sent Events as it comes, like a browser, but never comes back. */
 export class EventSource {

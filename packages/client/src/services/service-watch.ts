@@ -1,5 +1,5 @@
 /** A watch of many services, which goes on at another node if its own fails. */
-import { CaucusError, type SentEvent, SentEventReader } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import { fieldOf } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import {
@@ -11,6 +11,7 @@ import { clock } from "../requests/clock.ts";
 import type { RequestLoop } from "../requests/request-loop.ts";
 import { abortError, Scope } from "../requests/scope.ts";
 import { type LastingOptions, Retries } from "../requests/subscription.ts";
+import { type SentEvent, sentEventReader } from "../transport/sent-events.ts";
 import { registryRequest } from "./service-requests.ts";
 
 export interface ServiceWatchOptions extends LastingOptions {
@@ -117,13 +118,13 @@ async function* messagesOf(
   const decoder = new (
     globalThis.TextDecoder ?? process.getBuiltinModule("node:util").TextDecoder
   )();
-  const reader = new SentEventReader();
+  const eventsIn = sentEventReader();
   try {
     const body = await loop.run(request, { signal, timeoutMs });
     scope.endAt(clock.monotonicMs() + loop.config.silenceMs, silent);
     for await (const bytes of body) {
       scope.endAt(Number.POSITIVE_INFINITY, silent);
-      yield* reader.read(decoder.decode(bytes, { stream: true }));
+      yield* eventsIn(decoder.decode(bytes, { stream: true }));
       scope.endAt(clock.monotonicMs() + loop.config.silenceMs, silent);
     }
     throw new CaucusError("unavailable", "the node has ended the watch");

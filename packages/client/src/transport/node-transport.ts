@@ -1,13 +1,14 @@
 /** The transport of Node.js: `node:http` or `node:https`, with Server-Sent Events for subscriptions. */
 import type { IncomingMessage, RequestOptions } from "node:http";
 import type { Socket } from "node:net";
-import { CaucusError, decodeText, HostCache, SentEventReader } from "@caucus/base";
+import { CaucusError, decodeText, HostCache } from "@caucus/base";
 import { fieldOf, parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import { checkFields } from "../call-options.ts";
 import { clock } from "../requests/clock.ts";
 import { distrust, isDistrusted, noteOpened } from "./connection-trust.ts";
 import { directAgent, isLoopback } from "./loopback.ts";
+import { sentEventReader } from "./sent-events.ts";
 import {
   apiUrl,
   bearerHeader,
@@ -86,9 +87,9 @@ export function nodeTransport(options: NodeTransportOptions = {}): Transport {
       // Such a node may join another cluster later, and tell of that one's keys.
       if (headers[CLUSTER_HEADER] !== subscription.cluster) throw new Error("it has no cluster");
       if (subscription.kind === "watch") yield { kind: "opened" };
-      const reader = new SentEventReader();
+      const eventsIn = sentEventReader();
       for await (const text of response.setEncoding("utf8")) {
-        for (const { data, name } of reader.read(text)) yield { ...data, kind: name || "events" };
+        for (const { data, name } of eventsIn(text)) yield { ...data, kind: name || "events" };
       }
     },
   };
