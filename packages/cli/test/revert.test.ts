@@ -231,6 +231,7 @@ test("random histories are reverted while others write, and none of their writes
         const [{ revision }, expected] = [await client.retention(), await contents(client, prefix)];
         for (const each of late) await make(each);
         const seen = await contents(client, prefix);
+        const isEmpty = Object.keys({ ...expected, ...seen }).length === 0;
         const waiting = [...rivals];
         bench.before = async (url) => {
           // These requests come after the revert has fixed the revision that it looks at.
@@ -244,7 +245,7 @@ test("random histories are reverted while others write, and none of their writes
           else expected[key] = written;
         };
         const { code, err, out } = await kv(`revert ${prefix} --to ${revision} --yes`);
-        assert.equal(code, out.includes("it has changed") ? 11 : 0, err);
+        assert.equal(code, isEmpty ? 2 : out.includes("it has changed") ? 11 : 0, err);
         assert.deepEqual(await contents(client, prefix), expected);
       },
     );
