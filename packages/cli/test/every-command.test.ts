@@ -74,6 +74,8 @@ const UNSEEN = [
   "import --controllers-stopped",
   "kv revert --destroy-objects",
   "import --destroy-objects",
+  "kv revert --encryption-checked",
+  "import --encryption-checked",
   "import --accept-losses",
   "export --accept-losses",
   "export --literal",

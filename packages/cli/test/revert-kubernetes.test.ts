@@ -78,7 +78,7 @@ test("objects with owners, before or after, and encrypted ones are reverted only
         [7, 0, latest],
       );
       for (const { err } of [refused, dry]) assert.match(err, /app\/key.*--controllers-stopped/);
-      const { code, err } = await kv(`${revert} --controllers-stopped`);
+      const { code, err } = await kv(`${revert} --controllers-stopped --encryption-checked`);
       assert.deepEqual([code, doomedIn(err), await contents(client)], [0, [], good]);
     }
   }));
@@ -278,7 +278,7 @@ test("the account of a Secret with a token counts as its owner", () =>
     assert.equal((await bench.kv(`${both} --controllers-stopped`)).code, 0);
   }));
 
-test("encryption keys that only the old values of a resource use are named", () =>
+test("encryption keys that only the old values of a resource use must be confirmed", () =>
   withBench(async (bench) => {
     const sealed = (key: string) => `k8s:enc:aescbc:v1:${key}:…`;
     await write(bench, {
@@ -294,6 +294,22 @@ test("encryption keys that only the old values of a resource use are named", () 
       await write(bench, { "/registry/secrets/app/a": undefined });
       const { err } = await bench.kv(`revert /registry/secrets/app/ --to ${good} --dry-run`);
       assert.equal(/encryption key [\w:]+|provider identity/.exec(err)?.[0], expected);
+      const { out } = await bench.caucus(
+        `export --prefix /registry/secrets/app/ --revision ${good}`,
+      );
+      const file = join(dirname(bench.plans), "old.ndjson");
+      writeFileSync(file, out);
+      const revert = `kv revert /registry/secrets/app/ --to ${good} --yes`;
+      for (const line of [revert, `import ${file}`, "import -"]) {
+        const run = (more = "") => bench.caucus(`${line} --controllers-stopped${more}`, out);
+        if (expected !== undefined) {
+          const refused = await run();
+          assert.match(`${refused.code} ${refused.err}`, /^7 .*--encryption-checked/s, line);
+          assert.equal(await bench.client.get("/registry/secrets/app/a"), undefined);
+        }
+        assert.equal((await run(expected && " --encryption-checked")).code, 0, line);
+        await bench.client.delete("/registry/secrets/app/a");
+      }
     }
   }));
 

@@ -44,6 +44,7 @@ import {
 } from "@caucus/migrate/internal";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { clusterSource } from "../undo/key-source.ts";
+import { ENCRYPTION_CHECKED_OPTION } from "../undo/kubernetes-encryption.ts";
 import {
   applyReview,
   CONTROLLERS_STOPPED_OPTION,
@@ -90,6 +91,7 @@ const IMPORT_SCHEMA = {
   },
   controllersStopped: CONTROLLERS_STOPPED_OPTION,
   destroyObjects: DESTROY_OBJECTS_OPTION,
+  encryptionChecked: ENCRYPTION_CHECKED_OPTION,
   acceptLosses: ACCEPT_LOSSES_OPTION,
   dryRun: {
     type: "flag",
@@ -157,8 +159,6 @@ export const IMPORT_COMMAND: CliCommand = defineCommand({
         context.stderr.write(`caucus: note: ${printable(text)}\n`);
       };
       for (const line of [...acceptedLines(losses, flags), ...input.notes.lines]) note(line);
-      if (total === 0)
-        note("the input has no keys; check the address and the prefix that it was read from");
       const isUnchecked = total === undefined && !flags.dryRun;
       const allowed = isUnchecked ? kubernetes.refuseIn(keys, flags) : keys;
       const watched = input.kind === "stream" ? noticingBase64(allowed, note) : allowed;

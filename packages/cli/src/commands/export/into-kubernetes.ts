@@ -4,6 +4,11 @@ import { ExitError } from "@caucus/cli-base/internal";
 import type { Client } from "@caucus/client";
 import type { ImportedKey } from "@caucus/migrate/internal";
 import { clusterSource } from "../undo/key-source.ts";
+import {
+  CHECK_ENCRYPTION,
+  encryptionDoubts,
+  resourcePrefixOf,
+} from "../undo/kubernetes-encryption.ts";
 import { type GuardFlags, readEach, STOP_CONTROLLERS } from "../undo/kubernetes-guard.ts";
 import { claimKeyOf, type Loss, lossesBetween } from "../undo/kubernetes-losses.ts";
 import { type Objects, readKubernetesObject } from "../undo/kubernetes-object.ts";
@@ -13,6 +18,8 @@ import { kubernetesRootOf } from "../undo/kubernetes-place.ts";
 export class KubernetesRoots {
   readonly #client: Client;
   readonly #hadKeys = new Map<string, boolean>();
+  /** Each resource, with each key of encryption that it is known to use. */
+  readonly #decryptable = new Set<string>();
 
   constructor(client: Client) {
     this.#client = client;
@@ -58,8 +65,23 @@ export class KubernetesRoots {
           "refused",
           `line ${one.number}: ${printable(loss.text)}. That can't be undone: import a file to see all such effects, or add --destroy-objects`,
         );
+      if (isObject && !flags.encryptionChecked) await this.#refuseUnreadable(one);
       yield one;
     }
+  }
+
+  async #refuseUnreadable(line: ImportedKey): Promise<void> {
+    const key = line.key.toString();
+    const object = readKubernetesObject(line.value, key);
+    const pair = `${resourcePrefixOf(key, object)} ${object.encryptionKey}`;
+    if (this.#decryptable.has(pair)) return;
+    const [doubt] = await encryptionDoubts([[key, object]], clusterSource(this.#client));
+    if (doubt !== undefined)
+      throw new ExitError(
+        "refused",
+        `line ${line.number}: ${printable(doubt)}; ${CHECK_ENCRYPTION}`,
+      );
+    if (object.isReadable || object.isOpaque) this.#decryptable.add(pair);
   }
 
   /** Judges one object by itself. `claims` collects those of earlier lines, which may not be written yet. */

@@ -6,7 +6,7 @@
 import { CaucusError, printable } from "@caucus/base";
 import { type CommandContext, ExitError, type FlagOption } from "@caucus/cli-base/internal";
 import type { KeySource } from "./key-source.ts";
-import { encryptionWarnings } from "./kubernetes-encryption.ts";
+import { CHECK_ENCRYPTION, encryptionDoubts } from "./kubernetes-encryption.ts";
 import {
   claimKeyOf,
   type Loss,
@@ -37,6 +37,7 @@ export const DESTROY_OBJECTS_OPTION: Pick<FlagOption, "doc" | "settableBy" | "ty
 export interface GuardFlags {
   readonly controllersStopped: boolean;
   readonly destroyObjects: boolean;
+  readonly encryptionChecked: boolean;
   readonly dryRun: boolean;
 }
 
@@ -58,6 +59,8 @@ export interface KubernetesReview {
   readonly doomed: number;
   /** Why the controllers must be stopped, if they must. */
   readonly danger: string | undefined;
+  /** Whether an API server may be unable to decrypt an object. */
+  readonly mayBeUnreadable: boolean;
   /** What no later revert can undo. */
   readonly losses: readonly Loss[];
 }
@@ -129,13 +132,15 @@ export class KubernetesWrites {
     else if (involvesOwners && unknown > 0)
       warnings.push(`objects that are encrypted or can't be read were not checked: ${unknown}`);
     const losses = lossesBetween(before, after);
+    const doubts = await encryptionDoubts(this.#written, present);
     const lines = [
       ...warnings,
       ...(all === undefined ? [] : this.#missingParts(after.objects)),
-      ...(await encryptionWarnings(this.#written, present)),
+      ...doubts,
       ...losses.map(({ text }) => text),
     ];
-    return { warnings: lines.map(printable), doomed, danger, losses };
+    const mayBeUnreadable = doubts.length > 0;
+    return { warnings: lines.map(printable), doomed, danger, mayBeUnreadable, losses };
   }
 
   #scope(involvesOwners: boolean): Iterable<string> {
@@ -190,7 +195,7 @@ export class KubernetesWrites {
  * `sparing` names the option with which the command leaves existing objects alone.
  */
 export function applyReview(
-  { danger, doomed, losses, warnings }: KubernetesReview,
+  { danger, doomed, losses, mayBeUnreadable, warnings }: KubernetesReview,
   flags: GuardFlags,
   { stderr }: CommandContext,
   sparing: string,
@@ -200,6 +205,8 @@ export function applyReview(
   const alternative = doomed > 0 ? "follow the advice above, or to write it anyway, " : "";
   if (danger !== undefined && !flags.controllersStopped)
     reasons.push(`${danger}; ${alternative}${STOP_CONTROLLERS}`);
+  if (mayBeUnreadable && !flags.encryptionChecked)
+    reasons.push(`Kubernetes may be unable to read the values named above; ${CHECK_ENCRYPTION}`);
   if (reasons.length === 0) return;
   const message = reasons.join(". Also, ");
   if (!flags.dryRun) throw new ExitError("refused", `${message} (nothing was written)`);

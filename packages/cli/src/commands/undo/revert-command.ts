@@ -23,6 +23,7 @@ import { BACKUP_OPTION } from "./backup-option.ts";
 import { choosePlan, noPlanError, type Planning } from "./choose-plan.ts";
 import { batchesOf, executePlan, unmetSteps } from "./execute-plan.ts";
 import { clusterSource } from "./key-source.ts";
+import { ENCRYPTION_CHECKED_OPTION } from "./kubernetes-encryption.ts";
 import {
   applyReview,
   CONTROLLERS_STOPPED_OPTION,
@@ -67,6 +68,7 @@ const REVERT_SCHEMA = {
   },
   controllersStopped: CONTROLLERS_STOPPED_OPTION,
   destroyObjects: DESTROY_OBJECTS_OPTION,
+  encryptionChecked: ENCRYPTION_CHECKED_OPTION,
   oneByOne: {
     type: "flag",
     settableBy: "flag",
