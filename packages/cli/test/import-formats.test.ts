@@ -53,7 +53,7 @@ const SAMPLES: readonly (readonly [
 ])[] = [
   ["named.yaml", '\n{"version":1,"key":"a","value":"1"}\n', { a: "1" }, /^$/],
   ["-", ETCD, { "/a": "blue", "/b": "" }, /only 3 of its 9 keys.*\n.*lease are left out.*"\/c"$/],
-  ["-", '{"header":{"revision":1}}', {}, /^$/],
+  ["-", '{"header":{"revision":1}}', {}, /has no keys/],
   ["-", JSON.stringify(CONSUL_API), { "app/": "", "app/c": "blue" }, /not locked, .*: "app\/c"$/],
   ["a.json", JSON.stringify(CONSUL_API, null, 2), { "app/": "", "app/c": "blue" }, /not locked/],
   ["-", '{"key":"L2E=","value":"1","encoding":"utf-8","mod_revision":2}', { "L2E=": "1" }, /^$/],
@@ -208,11 +208,10 @@ test("--dry-run shows what --format and --prefix make, and ends as the import wo
     assert.equal((await client.get("app/B"))?.value, "$C");
   }));
 
-test("a dump without keys, and values that are still base64, are pointed out", () =>
+test("values that are still base64 are pointed out", () =>
   withClient(async (_, endpoint) => {
     const errOf = async (text: string): Promise<string> =>
       (await runCommand(["import", "-", "--endpoint", endpoint], { stdin: Buffer.from(text) })).err;
-    assert.match(await errOf("[]"), /the input has no keys/);
     assert.match(await errOf('{"key":"a","value":"Ymx1ZQ=="}'), /look like base64/);
     assert.equal(await errOf('{"key":"b","value":"blue"}'), "");
   }));
@@ -227,6 +226,8 @@ test("E19: a dump that is incomplete or damaged is imported only if that loss is
     for (const [dump, kind, why] of [
       [ETCD, "keys", "only 3 of its 9 keys"],
       ['{"header":{"revision":1},"kvs":[{"key":"L2E="}],"count":1}', "unverified", "--keys-only"],
+      ["[]", "unverified", "has no keys"],
+      ['{"header":{"revision":1}}', "unverified", "has no keys"],
       ['[{"key":"a","flags":3304740253564472300,"value":""}]', "flags", "look rounded"],
       ['[{"key":"a","flags":0,"value":"","namespace":"team"}]', "keys", "no namespaces"],
     ] as const) {

@@ -49,6 +49,9 @@ function consulEntries(document: unknown): readonly Fields[] {
   );
 }
 
+/** Consul also prints that to a token that may read nothing. */
+const NO_KEYS = "the dump has no keys; check the address, prefix and token that it was read with";
+
 /** etcd leaves out every field that is empty or 0. */
 export function* etcdKeys(document: unknown, notes: Notes): Generator<ImportedKey> {
   const isKnown = isEtcdDump(document) || (isObject(document) && "kvs" in document);
@@ -60,7 +63,8 @@ export function* etcdKeys(document: unknown, notes: Notes): Generator<ImportedKe
       `etcd has printed only ${entries.length} of its ${Number(count)} keys, as it does with --limit`,
     );
   }
-  if (entries.length > 0 && !entries.some((entry) => "value" in entry)) {
+  if (entries.length === 0) notes.lose("unverified", NO_KEYS);
+  else if (!entries.some((entry) => "value" in entry)) {
     notes.lose("unverified", "all values are empty, as they are with --keys-only of etcdctl");
   }
   for (const [at, entry] of entries.entries()) {
@@ -77,7 +81,9 @@ export function* etcdKeys(document: unknown, notes: Notes): Generator<ImportedKe
 
 /** `document` comes from `jsonWithFlags`. */
 export function* consulKeys(document: unknown, notes: Notes): Generator<ImportedKey> {
-  for (const [at, entry] of consulEntries(document).entries()) {
+  const entries = consulEntries(document);
+  if (entries.length === 0) notes.lose("unverified", NO_KEYS);
+  for (const [at, entry] of entries.entries()) {
     const key = bytesOf(at + 1, "key", entry["key"], "utf-8");
     const flags = importedFlags(entry["flags"], at + 1, "entry");
     if (Number(flags) > Number.MAX_SAFE_INTEGER && String(Number(flags)) === flags) {
