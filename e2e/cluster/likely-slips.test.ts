@@ -10,13 +10,17 @@ import { clusterView, RegistryCluster, withCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { ConsulApi } from "../consul/consul-api.ts";
 
+function asRootOf({ members }: RegistryCluster) {
+  const asRoot = [
+    `--endpoint=https://${members.node(1).apiAddress}`,
+    `--secret-file=${members.secretFile}`,
+  ];
+  return (line: string) => runCommand([...line.split(" "), ...asRoot]);
+}
+
 test("a prefix and a permission that are spelled as the other are refused", async (t) => {
   await using cluster = await RegistryCluster.start({ secret: createSecret() });
-  const asRoot = [
-    `--endpoint=https://${cluster.members.node(1).apiAddress}`,
-    `--secret-file=${cluster.members.secretFile}`,
-  ];
-  const run = (line: string) => runCommand([...line.split(" "), ...asRoot]);
+  const run = asRootOf(cluster);
   await eventually("a key", () => cluster.caucus("kv", "put", "app/a", "1"));
   const lines = [
     "auth quota set app/* --keys-max 2",
@@ -59,6 +63,17 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
   ])
     assert.equal((await run(line)).code, 8, line);
   assert.equal((await run("throttle delete token:app")).code, 0);
+});
+
+test("a slip about a user or a password fails the command", async (t) => {
+  await using cluster = await RegistryCluster.start({ secret: createSecret() });
+  const run = asRootOf(cluster);
+  await eventually("a token", () =>
+    cluster.caucus("auth", "token", "create", "bob", "--roles=reader"),
+  );
+  const misspelt = await run("auth user set token:bbo --disabled");
+  assert.match(`${misspelt.code} ${misspelt.err}`, /^8 .*no token has that name/);
+  assert.equal((await run("auth user set token:bob --disabled")).code, 0);
 
   assert.equal((await run("auth user set cert:app --disabled")).err, "");
   await run("auth settings --etcd-users on");

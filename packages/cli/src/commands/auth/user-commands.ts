@@ -27,6 +27,7 @@ const SET = defineChange({
   summary: "grants a user more roles, or disables or enables the user",
   about: [
     "Replaces the roles that were set earlier. A password stays, and a disabled user stays disabled until --enabled. This is the only way to give roles to a client certificate.",
+    "If you disable a token:NAME that no token has, it is disabled, but the command exits with 8.",
   ],
   positionals: [USER],
   schema: {
@@ -47,10 +48,17 @@ const SET = defineChange({
   },
   async run(flags, context, [name = ""]) {
     const isDisabled = flags.disabled || flags.enabled ? flags.disabled : undefined;
-    const receipt = await clientOf(flags).auth.setUser(name, {
-      roles: namesIn(flags.roles),
-      isDisabled,
-    });
+    const { auth } = clientOf(flags);
+    const receipt = await auth.setUser(name, { roles: namesIn(flags.roles), isDisabled });
+    // The lock-out comes first, so that it holds even if the list can't be read.
+    if (isDisabled && name.startsWith("token:")) {
+      const tokens = await auth.listTokens();
+      if (!tokens.some((token) => `token:${token.name}` === name))
+        throw new ExitError(
+          "notFound",
+          `user ${name} is disabled, but no token has that name, so nobody was locked out; caucus auth token list shows the names`,
+        );
+    }
     const stays = isDisabled === undefined && receipt.isDisabled;
     print(context, flags, receipt, `user ${name} is set${stays ? STAYS_DISABLED : ""}`);
     return "ok";
