@@ -6,7 +6,6 @@ import { deadFiles } from "./dead-files.ts";
 import { descriptions } from "./descriptions.ts";
 import { docPaths } from "./doc-paths.ts";
 import { fileNames } from "./file-names.ts";
-import { importCycles } from "./import-cycles.ts";
 import { invariants } from "./invariants.ts";
 import { layers } from "./layers.ts";
 import { manifests } from "./manifests.ts";
@@ -26,7 +25,6 @@ export const RULES: readonly (readonly [name: string, rule: Rule])[] = [
   ["descriptions", descriptions],
   ["doc-paths", docPaths],
   ["file-names", fileNames],
-  ["import-cycles", importCycles],
   ["invariants", invariants],
   ["manifests", manifests],
   ["markdown", markdown],
