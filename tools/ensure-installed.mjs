@@ -55,6 +55,8 @@ function differenceToLock(lock) {
  */
 function fitsThisPlatform(entry) {
   if (entry.libc !== undefined) return false;
+  // An optional part of a tool that names no processor is only needed by a part for another one.
+  if (entry.dev === true && entry.cpu === undefined) return false;
   return allows(entry.os, process.platform) && allows(entry.cpu, process.arch);
 }
 

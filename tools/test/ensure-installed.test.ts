@@ -13,6 +13,7 @@ const LOCK = {
     "": { name: "root" },
     "node_modules/a": { version: "1.0.0", integrity: "sha512-a" },
     "node_modules/other-platform": OTHER_PLATFORM,
+    "node_modules/needed-only-there": { version: "1.0.0", optional: true, dev: true },
   },
 };
 const INSTALLED = { packages: { "node_modules/a": LOCK.packages["node_modules/a"] } };

@@ -114,7 +114,7 @@ async function runRows(
   using client = new KvClient(portOf(system));
   const stored = new StoredPods(pods);
   await stored.write(client, pods.transactions(1));
-  const bystander = fork(new URL("bystander-process.js", import.meta.url), [`${portOf(system)}`]);
+  const bystander = fork(new URL("./bystander-process.js", import.meta.url), [`${portOf(system)}`]);
   const readers: BulkReader[] = [];
   const connect = (bytes: number, atOnce?: number): BulkReader =>
     readers[readers.push(new BulkReader(portOf(system), bytes, atOnce)) - 1] as BulkReader;

@@ -149,7 +149,7 @@ async function putBesideLists(
   );
   await quiet(system);
   // In this thread, a put would also wait while the answer to a list is checked.
-  const worker = new Worker(new URL("steady-puts.js", import.meta.url), {
+  const worker = new Worker(new URL("./steady-puts.js", import.meta.url), {
     workerData: portOf(system),
   });
   await once(worker, "message");

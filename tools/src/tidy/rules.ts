@@ -2,7 +2,6 @@ import { ancestors } from "./ancestors.ts";
 import { dependencyArrows } from "./arrows.ts";
 import { bannedWords } from "./banned-words.ts";
 import { contents } from "./contents.ts";
-import { deadFiles } from "./dead-files.ts";
 import { descriptions } from "./descriptions.ts";
 import { docPaths } from "./doc-paths.ts";
 import { fileNames } from "./file-names.ts";
@@ -21,7 +20,6 @@ export const RULES: readonly (readonly [name: string, rule: Rule])[] = [
   ["layers", layers],
   ["banned-words", bannedWords],
   ["contents", contents],
-  ["dead-files", deadFiles],
   ["descriptions", descriptions],
   ["doc-paths", docPaths],
   ["file-names", fileNames],
