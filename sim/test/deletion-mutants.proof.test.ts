@@ -50,7 +50,7 @@ const MUTANTS: readonly (readonly [name: string, file: string, finder: string, p
     "a request for progress holds back other watches",
     "etcd/dist/src/services/watch/progress.test.js",
     "N355: no events",
-    etcd("services/watch/progress", "stream?.watch.awaitsDeletion?.()", "false"),
+    etcd("services/watch/progress", "stream?.watch.awaitsDeletion()", "false"),
   ],
 ];
 

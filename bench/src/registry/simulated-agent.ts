@@ -39,7 +39,11 @@ export function linkTo({ cluster, nodes }: Members): RegistryLink {
       ...{ rpcAddress: undefined, yieldsTo: undefined },
     }),
   );
-  return new RegistryLink({ members: () => shown }, undefined, () => undefined);
+  return new RegistryLink(
+    { members: () => shown, seedCluster: () => ({ kind: "open", cluster: undefined }) },
+    undefined,
+    () => undefined,
+  );
 }
 
 /** The number is unique in the cluster. It has two tags, two pairs of meta and an HTTP check. */

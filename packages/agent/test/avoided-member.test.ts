@@ -42,7 +42,13 @@ async function sceneOf(t: TestContext) {
   const now = performance.now.bind(performance);
   let skippedMs = 0;
   t.mock.method(performance, "now", () => now() + skippedMs);
-  const { pool } = createAgent({ members: () => pretenders.map(gossiped) }, undefined);
+  const { pool } = createAgent(
+    {
+      members: () => pretenders.map(gossiped),
+      seedCluster: () => ({ kind: "open", cluster: undefined }),
+    },
+    undefined,
+  );
   t.after(() => pool.close());
   const [favourite, other] = pool.members().map((member) => {
     const pretender = pretenders.find(({ port }) => port === member.label) ?? assert.fail();

@@ -9,7 +9,10 @@ function node(label: number, state: GossipedNode["state"]) {
 }
 
 function poolOf(t: TestContext, members: () => GossipedNode[]) {
-  const { pool } = createAgent({ members }, undefined);
+  const { pool } = createAgent(
+    { members, seedCluster: () => ({ kind: "open", cluster: undefined }) },
+    undefined,
+  );
   t.after(() => pool.close());
   return pool;
 }

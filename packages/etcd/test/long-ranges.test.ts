@@ -3,7 +3,7 @@ import { EventEmitter, once } from "node:events";
 import { after, before, type TestContext, test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import type { KeyListing, KeyRange, ListOptions, RunningNode } from "@caucus/node";
+import type { KeyListing, ListOptions } from "@caucus/node";
 import { Reservation } from "@caucus/server/internal";
 import { must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
@@ -72,38 +72,6 @@ for (const transport of TRANSPORTS) {
     await member.isIdle();
   });
 }
-
-test("E40: a service of an earlier release, which neither encodes nor counts, gives the same range", async () => {
-  const released = ({ service }: RunningNode) => ({
-    service: new Proxy(service, {
-      get(target, name) {
-        if (name !== "list")
-          return Reflect.get(target, name)?.bind?.(target) ?? Reflect.get(target, name);
-        return (
-          range: KeyRange,
-          limit: number,
-          { keysOnly = false, revision, view }: ListOptions,
-        ) => target.list(range, limit, { keysOnly, revision, view });
-      },
-    }),
-  });
-  await using older = await startMember({ server: released });
-  await fill(older, "v/", 100, 100_000);
-  Object.assign(older.server.budgets.of.user.spare, { bytesMax: 0 });
-  for (const keys_only of [false, true]) {
-    const [found, expected] = await Promise.all(
-      [older, member].map(async (each) => {
-        const {
-          count,
-          kvs = [],
-          more,
-        } = await must(each.connect(), "Range", { ...under("v/"), limit: 90, keys_only });
-        return [count, more, kvs.map(({ key, value = "" }) => [key, value.length])];
-      }),
-    );
-    assert.deepEqual(found, expected);
-  }
-});
 
 test("E40: a range breaks off if a page is refused after its first bytes", async (t) => {
   takeSpareMemory(t);

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { type LogFields, silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { contextOf } from "@caucus/node/internal";
 import { must } from "./client.ts";
 import { startMember } from "./member.ts";
 import type { Message } from "./message.ts";
@@ -61,7 +62,7 @@ test("N66: a write that waits for memory fails at its deadline, and is not made 
     });
   const failures: unknown[] = [];
   service
-    .write(command, { timeoutMs: 30, room: { hold } })
+    .write(command, { timeoutMs: 30, context: Object.assign(contextOf({}), { hold }) })
     .catch(({ outcome }) => failures.push(outcome));
   await eventually("it fails", async () => assert.deepEqual(failures, ["not_applied"]));
   grant();

@@ -278,7 +278,7 @@ async function registerRoutes(
   registerClusterRoutes(typed, context);
   registerEventRoutes(typed, context, feed);
   registerMemberRoutes(typed, context);
-  registerReportRoute(typed, server.member);
+  registerReportRoute(typed, server.service);
   registerDashboard(app, config);
   registerAdminRoutes(typed, context);
   registerSecretRoutes(typed, context);

@@ -11,7 +11,10 @@ const ANSWER = '{"index":7,"allowed":true}';
 const COMMAND = { kind: "remove-node", node: "n", ifVersion: 0, reason: "" } as const;
 
 async function agentOver(t: TestContext, nodes: GossipedNode[]) {
-  const agent = createAgent({ members: () => nodes }, undefined);
+  const agent = createAgent(
+    { members: () => nodes, seedCluster: () => ({ kind: "open", cluster: undefined }) },
+    undefined,
+  );
   const { close, url } = await startAgent([], { agent });
   t.after(close);
   const link = new RegistryLink(agent, () => undefined);

@@ -26,7 +26,7 @@ export function gossiped(
   };
 }
 
-type SeedCluster = ReturnType<NonNullable<GossipService["seedCluster"]>>;
+type SeedCluster = ReturnType<GossipService["seedCluster"]>;
 
 export interface TestAgent {
   readonly url: string;

@@ -458,7 +458,13 @@ test("H94: a client that goes before its request is served leaves nothing open",
     let watches = 0;
     slices.start = (_owner, work) => void waiting.push(work);
     service.get = () => new Promise((resolve) => waiting.push(() => resolve(NOTHING)));
-    service.watch = () => ({ position: watches++, resume() {}, mark() {}, close: () => watches-- });
+    service.watch = () => ({
+      position: watches++,
+      resume() {},
+      mark() {},
+      awaitsDeletion: () => false,
+      close: () => watches--,
+    });
     // The long poll gets as far as its first read.
     for (const [path, steps] of [
       ["/api/watch", 0],

@@ -63,6 +63,7 @@ function fakeMetrics(counts: NodeCounts = COUNTS): FakeMetrics {
     observers,
     counts: () => counts,
     stages: () => undefined,
+    tableRatios: () => [],
     diskBytes: async () => 4_096,
     observe: (observer) => void observers.push(observer),
   };

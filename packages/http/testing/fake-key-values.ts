@@ -1,5 +1,4 @@
 import type { KeyValues, Leases, WriteOptions } from "@caucus/node";
-import type { MemberStore } from "@caucus/node/internal";
 import type { FakeMembers } from "./fake-membership.ts";
 
 /** Options of the last calls, to see what a route passed on. */
@@ -13,7 +12,7 @@ export function fakeKeyValues(
   state: FakeMembers,
   seen: SeenOptions,
   requireCluster: (outcome?: "not_applied") => void,
-): KeyValues & Leases & Pick<MemberStore, "runTask"> {
+): KeyValues & Leases {
   return {
     async write(command, writeOptions) {
       seen.write = writeOptions;
@@ -54,6 +53,13 @@ export function fakeKeyValues(
       requireCluster();
       return state.data.runTask(task, input);
     },
+    consul: {
+      transact: (command, options) => state.data.consul.transact(command, options),
+      sessions: (query, options) => state.data.consul.sessions(query, options),
+      session: (id, keysMax, options) => state.data.consul.session(id, keysMax, options),
+      sessionsChanged: (index, signal) => state.data.consul.sessionsChanged(index, signal),
+    },
+    listLocks: (after, limit) => state.data.listLocks(after, limit),
     quotas: () => state.data.quotas(),
     async renewLease(lease) {
       requireCluster();

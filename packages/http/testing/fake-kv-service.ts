@@ -1,15 +1,15 @@
 import { CaucusError, type CaucusErrorOptions, type ErrorCode } from "@caucus/base";
-import type { KvService, MembershipView, NodeStatus, PeerStatus, WriteOptions } from "@caucus/node";
+import type { MemberApi, MembershipView, NodeStatus, PeerStatus, WriteOptions } from "@caucus/node";
 import { EMPTY_CONFIGURATION, type Member } from "@caucus/node";
 import { MemoryKeyValues } from "@caucus/node/testing";
 import { fakeKeyValues, type SeenOptions } from "./fake-key-values.ts";
 import { type FakeMembers, fakeMembership, memberOfLabel } from "./fake-membership.ts";
 
 /**
- * An in-memory KvService for tests of its callers: a single node that applies writes at once, to the
+ * An in-memory MemberApi for tests of its callers: a single node that applies writes at once, to the
  * real replicated state.
  */
-export interface FakeKvService extends KvService {
+export interface FakeKvService extends MemberApi {
   /**
    * Makes all further calls that need the cluster fail with this error. If `code` is undefined,
    * they succeed again.
@@ -63,6 +63,8 @@ export function createFakeKvService(
 ): FakeKvService {
   const self = memberOfLabel(LABEL, "127.0.0.1:21001");
   const state = emptyState(options.data);
+  // A test changes the status without telling anybody.
+  let marks = 0;
   const seen: SeenOptions = { write: undefined, consistency: undefined };
 
   if (options.initialized !== false) initialize(state, self);
@@ -126,7 +128,11 @@ export function createFakeKvService(
       return purgeLog(state, upTo);
     },
     status: () => ({ ...statusOf(state, self), ...state.overlay }),
+    changeMark: () => String(marks++),
     readiness: () => state.readiness,
+    survey: async () => [],
+    surveyTraffic: async () => [],
+    throttles: () => [],
   };
 }
 

@@ -1,6 +1,6 @@
-/** The membership part of the fake KvService. Changes take effect at once. */
+/** The membership part of the fake MemberApi. Changes take effect at once. */
 import { CaucusError } from "@caucus/base";
-import type { Configuration, KvService, Member, MembershipView } from "@caucus/node";
+import type { Configuration, Member, MemberApi, MembershipView } from "@caucus/node";
 import type { MemoryKeyValues } from "@caucus/node/testing";
 
 export interface FakeMembers {
@@ -16,7 +16,7 @@ export interface FakeMembers {
 }
 
 export type FakeMembership = Pick<
-  KvService,
+  MemberApi,
   | "addLearner"
   | "changeMembership"
   | "removeMember"
@@ -87,7 +87,7 @@ function requireSafe({ isUnsafe }: FakeMembers, force = false): void {
   throw new CaucusError("unsafe_change", message, { outcome: "not_applied" });
 }
 
-type MembershipResult = Awaited<ReturnType<KvService["addLearner"]>>;
+type MembershipResult = Awaited<ReturnType<MemberApi["addLearner"]>>;
 
 function addLearner(
   state: FakeMembers,

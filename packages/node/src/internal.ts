@@ -12,7 +12,11 @@ export {
   readConsulSession,
   roleNameProblem,
 } from "@caucus/kv/internal";
-export { type CallerRights, may, rightsOf } from "./api/caller.ts";
+export { may } from "./api/caller.ts";
+export type {
+  ConsulSessionListing,
+  ListedConsulSession,
+} from "./api/consul-reads.ts";
 export { historyAdvice } from "./api/disk-words.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
 export { folderEnd, keyText } from "./api/load-folders.ts";
@@ -26,13 +30,7 @@ export {
   type TrafficRow,
   type UsageRow,
 } from "./api/load-reports.ts";
-export type {
-  ConsulSessionListing,
-  ListedConsulSession,
-} from "./api/member/consul-reads.ts";
-export type { MemberApi, MemberCaller, MemberStore } from "./api/member/member-api.ts";
-export { memberApiOf } from "./api/member/released-service.ts";
-export type { RequestContext } from "./api/request-context.ts";
+export { contextOf, type RequestContext } from "./api/request-context.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";

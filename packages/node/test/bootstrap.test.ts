@@ -43,6 +43,7 @@ function hangingAt(
         },
         changePromise: (change) => identity.changePromise(change),
         setReceipts: (receipts) => identity.setReceipts(receipts),
+        setReadableIndex: (index) => identity.setReadableIndex(index),
       },
     };
   }

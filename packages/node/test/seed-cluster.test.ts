@@ -78,7 +78,7 @@ class World {
   ): Promise<readonly (string | undefined)[]> {
     const seen: (string | undefined)[] = [];
     for (let passedMs = 0; passedMs < durationMs; passedMs += 100) {
-      const told = node.service.seedCluster?.();
+      const told = node.service.seedCluster();
       const cluster = told?.kind === "unknown" ? "unknown" : told?.cluster;
       if (seen.length === 0 || seen.at(-1) !== cluster) seen.push(cluster);
       this.virtual.time.runFor(100);
@@ -172,7 +172,7 @@ test("N159: seeds in two clusters are refused, but don't take an agent from a cl
   await world.start(1, { cluster: A });
   const late = await world.start(5, { seeds: [1, 2] });
   await world.choices(late, 5_000);
-  assert.match(JSON.stringify(late.service.seedCluster?.()), /the seeds belong to 2 clusters/);
+  assert.match(JSON.stringify(late.service.seedCluster()), /the seeds belong to 2 clusters/);
   await world.kill(2);
   assert.deepEqual(await world.choices(early, 60_000), [B]);
 });

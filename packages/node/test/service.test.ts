@@ -31,7 +31,7 @@ describe("writes and reads on any member", () => {
       const leader = await leaderOf(nodes);
       const commits: number[] = [];
       const { metrics } = leader.node;
-      metrics.observe({ committed: (ms) => commits.push(ms), synced: () => {} });
+      metrics.observe({ committed: (ms) => commits.push(ms), synced() {}, measuredRoundTrip() {} });
       const before = metrics.counts().raft?.proposals.applied ?? 0;
       await put((await followersOf(nodes))[0] as TestNode, "a", "1");
       // The follower may have answered before the leader knew of the commit.

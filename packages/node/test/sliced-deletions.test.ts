@@ -104,7 +104,7 @@ test("N350, N351, N355: only requests and watches that touch the range wait, and
     const changes = { range: under("k/"), from: { revision, part: 0 }, until: undefined };
     const listed = node.service.runTask(LIST_CHANGES, changes, { ...soon, range: changes.range });
     assert.match(await failure(listed), /^timeout/);
-    assert.deepEqual([all.watch.awaitsDeletion?.(), other.watch.awaitsDeletion?.()], [true, false]);
+    assert.deepEqual([all.watch.awaitsDeletion(), other.watch.awaitsDeletion()], [true, false]);
     assert.ok(all.events.every((event) => Number.parseInt(event, 10) < revision));
     assert.match(
       node.service.readiness().reasons.join(),
@@ -237,11 +237,15 @@ test("N356: a backup without a timeout waits for the end of a deletion, beyond t
     await isOpenAt([node]);
     const opening = node.node.backups.open();
     let isWanted = true;
-    const context = contextOf({ count: { isWanted: () => isWanted } });
+    const context = Object.assign(contextOf({}), {
+      check() {
+        if (!isWanted) throw new CaucusError("aborted", "the client has gone");
+      },
+    });
     const abandoned = failure(node.node.backups.open({ context }));
     assert.match(await failure(node.service.get(encodeUtf8("k/21"))), /^timeout/);
     isWanted = false;
-    assert.match(await abandoned, /^unavailable/);
+    assert.match(await abandoned, /^aborted/);
     slices.release();
     const { keys, openDeletion } = await readBackup((await opening).bytes);
     assert.deepEqual([keys, openDeletion], [0, undefined]);

@@ -79,7 +79,7 @@ import {
 import { DeletionWaits } from "../src/requests/deletion-waits.ts";
 import { LongReads } from "../src/requests/long-reads.ts";
 import { SessionWaits } from "../src/requests/session-waits.ts";
-import type { StoreParts } from "../src/requests/store.ts";
+import { Store, type StoreParts } from "../src/requests/store.ts";
 import type { WriteRouter } from "../src/requests/write-router.ts";
 import { Deadlines } from "../src/runtime/deadlines.ts";
 import { Readers, type ReadTask, runInPlace } from "../src/runtime/readers.ts";
@@ -104,6 +104,8 @@ export class MemoryKeyValues implements KeyValues, Leases {
   readonly #views: ListViews;
   readonly watches: WatchHub;
   readonly access: AccessControl;
+  readonly consul: KeyValues["consul"];
+  readonly listLocks: Leases["listLocks"];
 
   /** `state`: an empty store. */
   constructor(state: StateStore = openMemoryStorage({ label: 1 }).stateStore) {
@@ -122,6 +124,9 @@ export class MemoryKeyValues implements KeyValues, Leases {
     };
     this.#views = new ListViews(context, state);
     const storeParts = this.#storeParts(context);
+    const store = new Store(storeParts);
+    this.consul = store.consul;
+    this.listLocks = (after, limit) => store.listLocks(after, limit);
     const agreedDateMs = (): number => 0;
     this.access = new AccessControl({ ...context, state, service: this, storeParts, agreedDateMs });
     this.apply({ kind: "report-state-level", ...LEVEL });

@@ -280,6 +280,6 @@ function witnessOf(gossip: GossipService | undefined): Witness {
         failing,
         state: isOverdue ? "dead" : state,
       })),
-    tell: (failing) => gossip?.tellFailing?.(failing),
+    tell: (failing) => gossip?.tellFailing(failing),
   };
 }

@@ -3,8 +3,8 @@ import {
   type AccessControl,
   type Backups,
   type GossipService,
-  type KvService,
-  type NodeInspection,
+  type MemberApi,
+  type NodeApi,
   type NodeMetrics,
   TimeSlices,
 } from "@caucus/node";
@@ -13,8 +13,7 @@ import type { JwtVerifier, NodeSecurity } from "@caucus/security";
 import type { Audit } from "./audit/auditor.ts";
 
 export interface ServerOptions {
-  /** The service of a member, or the status of a node without Raft. */
-  readonly service: KvService | NodeInspection;
+  readonly service: NodeApi;
   /** If absent, the node does not gossip, and the gossip dialects are not served. */
   readonly gossip?: GossipService | undefined;
   /**
@@ -54,7 +53,7 @@ export interface ServerOptions {
 export type ServerConfig = ServerOptions &
   Required<Pick<ServerOptions, "slices" | "isInsecure" | "logger">>;
 
-export function hasRaft(service: KvService | NodeInspection): service is KvService {
+export function hasRaft(service: NodeApi): service is MemberApi {
   return service.status().state !== "gossip-only";
 }
 

@@ -4,12 +4,12 @@ import { assert } from "@caucus/base";
 import { MEMORY } from "@caucus/base/internal";
 import {
   type Caller,
-  REFUSED_WITHOUT_RAFT,
+  type NodeApi,
   type Right,
   uncheckedCaller,
   type WatchRequest,
 } from "@caucus/node";
-import { type MemberApi, memberApiOf, rightsOf, standingOf } from "@caucus/node/internal";
+import { standingOf } from "@caucus/node/internal";
 import { Admission } from "./admission/admission.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
@@ -26,7 +26,7 @@ import { RateLimiter } from "./limits/rate-limiter.ts";
 import { LockWaits } from "./locks/lock-waits.ts";
 import { type Budgets, createBudgets } from "./memory/budgets.ts";
 import { Exporter } from "./metrics/exporter.ts";
-import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } from "./options.ts";
+import { resolveServerConfig, type ServerConfig, type ServerOptions } from "./options.ts";
 import { LongResponses } from "./responses/long-responses.ts";
 import { LargeMessages } from "./streams/large-messages.ts";
 import { type WatchOutlet, WatchStream } from "./streams/watch-stream.ts";
@@ -37,9 +37,7 @@ import { Waits } from "./waits/waits.ts";
 export class Server {
   readonly config: ServerConfig;
   /** Checks no rights. On an agent, it refuses every call. */
-  readonly service: typeof REFUSED_WITHOUT_RAFT;
-  /** @internal The same service, as the adapters use it. */
-  readonly member: MemberApi;
+  readonly service: NodeApi;
   /** The caller of all clients if the node has no secret. */
   readonly anybody: Caller | undefined;
   readonly hostNames: HostNames;
@@ -70,9 +68,8 @@ export class Server {
   constructor(options: ServerOptions) {
     this.config = resolveServerConfig(options);
     const { access, audit, bodyLimitBytes, jwt, logger, security, service, slices } = this.config;
-    this.service = hasRaft(service) ? service : REFUSED_WITHOUT_RAFT;
-    this.member = memberApiOf(this.service);
-    this.anybody = security === undefined ? uncheckedCaller(this.member) : undefined;
+    this.service = service;
+    this.anybody = security === undefined ? uncheckedCaller(service) : undefined;
     this.hostNames = new HostNames(options.hosts ?? []);
     this.budgets = createBudgets(bodyLimitBytes ?? REQUEST_BYTES_MAX, logger);
     this.lane = new ProbeLane(slices);
@@ -133,7 +130,7 @@ export class Server {
    */
   watch(caller: Caller, request: WatchRequest, socket: Socket, outlet: WatchOutlet): WatchStream {
     const { channel = socket, context } = outlet;
-    const { events } = this.budgets.of[standingOf(rightsOf(caller))];
+    const { events } = this.budgets.of[standingOf(caller)];
     const large = this.#large.get(channel) ?? new LargeMessages(socket, events);
     this.#large.set(channel, large);
     const stream = new WatchStream(caller.keyValues, request, large, outlet);

@@ -6,12 +6,12 @@ import { CaucusError } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { steadyTime } from "@caucus/base/testing/internal";
 import { type Command, limitsBy } from "@caucus/kv";
+import type { Caller } from "@caucus/node";
 import { KNOWN_STATE_LEVEL, startNode } from "@caucus/node";
-import type { MemberCaller } from "@caucus/node/internal";
 import { createSecret, createToken, NodeSecurity } from "@caucus/security";
 import { Call, Server } from "../src/index.ts";
 
-type Store = MemberCaller["keyValues"];
+type Store = Caller["keyValues"] & Caller["leases"];
 /** The calls of each method. They succeed for an admin. */
 type Cases = Readonly<Record<string, readonly ((store: Store) => unknown)[]>>;
 
@@ -53,6 +53,8 @@ const NEED_PERMISSION: Cases = {
   renewLease: [(store) => store.renewLease(LEASE)],
   getLease: [(store) => store.getLease(LEASE, { from: key, limit: 1 })],
   listLeases: [(store) => store.listLeases(0n, 1)],
+  getLeaseTime: [(store) => store.getLeaseTime(LEASE)],
+  listLeaseIds: [(store) => store.listLeaseIds(0n, 1)],
   listLocks: [(store) => store.listLocks(key, 1)],
   "consul.transact": [
     (store) => store.consul.transact({ kind: "consul-txn", operations: [GET] }, {}),
@@ -62,6 +64,7 @@ const NEED_PERMISSION: Cases = {
 /** These tell of no key, or leave out what the caller may not know. */
 const NEED_CREDENTIAL: Cases = {
   history: [(store) => store.history()],
+  completeHistory: [(store) => store.completeHistory()],
   runTask: [(store) => store.runTask(TASK, undefined, { range: undefined })],
   "consul.sessions": [(store) => store.consul.sessions({ limit: 1, keysMax: 1 }, {})],
   "consul.session": [
@@ -111,9 +114,9 @@ async function startMember(t: TestContext) {
     });
     const describe = () => ({ action: "try" });
     const call = new Call({ socket: new Socket(), bearer, access: "credential", describe });
-    const caller = (await server.authenticate(call)) as MemberCaller;
+    const caller = (await server.authenticate(call)) as Caller;
     return {
-      stores: [caller.keyValues, caller.leases],
+      stores: [caller.keyValues, caller.leases] as Store[],
       revoke: () => asRoot({ kind: "delete-auth-record", table: "token", name }),
     };
   };

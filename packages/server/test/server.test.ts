@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { limitsBy, onKeys, VERBS } from "@caucus/kv";
-import type { KvService } from "@caucus/node";
+import type { MemberApi } from "@caucus/node";
 import { MemoryKeyValues } from "@caucus/node/testing";
 import { AuditLog, createSecret, createToken, NodeSecurity } from "@caucus/security";
 import { type Access, Call, Server, type WatchOutlet } from "../src/index.ts";
@@ -23,7 +23,7 @@ async function secured(t: TestContext) {
   t.after(() => log.close().then(() => rm(directory, { recursive: true })));
   const data = new MemoryKeyValues();
   const server = new Server({
-    service: Object.assign(data, { status: () => ({ state: "running" }) }) as unknown as KvService,
+    service: Object.assign(data, { status: () => ({ state: "running" }) }) as unknown as MemberApi,
     access: data.access,
     security: await NodeSecurity.create({ ring: [createSecret()], mode: "required" }),
     audit: { log, isRequired: false },

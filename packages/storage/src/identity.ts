@@ -42,8 +42,8 @@ export interface IdentityStore {
   changePromise(change: PromiseChange): Promise<void>;
   /** Replaces the receipts. Resolves once the change is on disk. */
   setReceipts(receipts: ReceiptTable): Promise<void>;
-  /** Resolves once the change is on disk. Without this method, only the process remembers the index. */
-  setReadableIndex?(index: number): Promise<void>;
+  /** Resolves once the change is on disk. */
+  setReadableIndex(index: number): Promise<void>;
   /** Resolves once `isGuarded` is on disk. Memory storage lacks it. */
   guard?(): Promise<void>;
 }

@@ -166,7 +166,7 @@ export class WatchedClusters {
         position: watch.position,
         resume: () => watch.resume(),
         mark: () => watch.mark(),
-        awaitsDeletion: () => watch.awaitsDeletion?.() === true,
+        awaitsDeletion: () => watch.awaitsDeletion() === true,
         close() {
           connection.isOpen = false;
           watch.close();

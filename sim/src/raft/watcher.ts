@@ -120,7 +120,7 @@ export class Watcher {
     if (this.#connection !== connection) return;
     const { dice, markMs, world } = this.#parts;
     connection.node.enter(() => {
-      if (connection.watch?.awaitsDeletion?.()) world.counters.add("open deletion meets a watch");
+      if (connection.watch?.awaitsDeletion()) world.counters.add("open deletion meets a watch");
       connection.watch?.mark();
     });
     world.scheduler.after(dice.exponential(markMs), () => this.#askForMarks(connection));

@@ -26,7 +26,7 @@ export interface ClusterInSight {
 /** How many nodes a summary names. */
 const NAMED_MAX = 5;
 
-type SeedCluster = ReturnType<NonNullable<GossipService["seedCluster"]>>;
+type SeedCluster = ReturnType<GossipService["seedCluster"]>;
 
 /**
  * Takes the cluster of the seeds. Where these leave it open, stays with the cluster that was `used`

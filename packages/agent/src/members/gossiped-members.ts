@@ -27,12 +27,12 @@ export class GossipedMembers implements MemberSource {
   }
 
   get isAlone(): boolean {
-    return this.#known.length === 0 && this.#gossip.seedCluster?.().kind === "open";
+    return this.#known.length === 0 && this.#gossip.seedCluster().kind === "open";
   }
 
   look(links: MemberLinks, used: string | undefined): Sighting {
     const nodes = this.#nodes(links);
-    const sight = clusterInSight(nodes, used, this.#gossip.seedCluster?.());
+    const sight = clusterInSight(nodes, used, this.#gossip.seedCluster());
     const isHeard = nodes.some(
       ({ cluster, state }) => cluster && (state === "live" || state === "unknown"),
     );

@@ -8,7 +8,6 @@ import {
   MANAGEMENT_POLICY,
 } from "@caucus/kv/internal";
 import type { RequiredPermission } from "@caucus/node";
-import { rightsOf } from "@caucus/node/internal";
 import { invalid, PLAIN } from "@caucus/server/internal/http";
 import { OF_BLOCKING } from "../calls/query.ts";
 import { sendPages, tellIndex } from "../calls/reading.ts";
@@ -141,7 +140,7 @@ async function remove(
     throw new KnownRefusal(404, `Cannot find ${path.replace("-", " ")} to delete`);
   if (found.name === ANONYMOUS_TOKEN)
     throw invalid("the anonymous token can't be deleted; take its policies away");
-  if (found.name === tokenOf(store, rightsOf(call.request.caller))?.name)
+  if (found.name === tokenOf(store, call.request.caller)?.name)
     throw invalid("the token of the request can't delete itself; use another one");
   await store.delete(found);
   return true;

@@ -1,7 +1,7 @@
 /** `/v1/acl/login` and `logout`: a JWT is exchanged for a token with the rights that binding rules give it. */
 import { CaucusError } from "@caucus/base";
 import { type AclRecord, ANONYMOUS_TOKEN } from "@caucus/kv/internal";
-import { type CallerRights, rightsOf } from "@caucus/node/internal";
+import type { Caller } from "@caucus/node";
 import { type Claims, verifyLogin } from "@caucus/security/internal";
 import { bearerOf, invalid, PLAIN, quote } from "@caucus/server/internal/http";
 import { KnownRefusal } from "../calls/refusals.ts";
@@ -36,7 +36,7 @@ export function registerLogin(
   );
   routes.add("POST acl/logout", route, async (call) => {
     const store = storeOf(call, context, true);
-    const token = tokenOf(store, rightsOf(call.request.context.caller));
+    const token = tokenOf(store, call.request.context.caller);
     if (token === undefined || documentOf(token)["AuthMethod"] === undefined)
       throw new KnownRefusal(403, "Permission denied: token wasn't created via login");
     await store.delete(token);
@@ -46,20 +46,20 @@ export function registerLogin(
 }
 
 /** Undefined for a credential of Caucus. */
-export function tokenOf(store: AclStore, { principal }: CallerRights): AclRecord | undefined {
+export function tokenOf(store: AclStore, { principal }: Caller): AclRecord | undefined {
   return principal?.kind === "acl" ? store.byAlias("token", principal.hash) : undefined;
 }
 
 /** Nomad asks this to see whether its token works, so a credential of Caucus gets a token's form too. */
 export function ownToken(store: AclStore, { request }: ConsulCall): object {
-  const rights = rightsOf(request.context.caller);
+  const { caller } = request.context;
   const SecretID = sentSecretOf(request);
-  const token = tokenOf(store, rights);
+  const token = tokenOf(store, caller);
   if (token !== undefined && token.name !== ANONYMOUS_TOKEN)
     return store.show(TOKENS, token, SecretID);
-  if (rights.permissions === undefined || rights.principal?.kind === "acl")
+  if (caller.permissions === undefined || caller.principal?.kind === "acl")
     throw new KnownRefusal(403, "ACL not found");
-  const { roles, token: ours, user } = rights.permissions;
+  const { roles, token: ours, user } = caller.permissions;
   const Description = `${user} of Caucus, with the roles ${roles.join(", ")}`;
   return { AccessorID: ours?.name ?? user, SecretID, Description, Local: false };
 }

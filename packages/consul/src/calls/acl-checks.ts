@@ -6,24 +6,22 @@ import {
   aclAllows,
   spellingOf,
 } from "@caucus/kv/internal";
-import { rightsOf } from "@caucus/node/internal";
 import { foldCase } from "@caucus/registry";
 import { registryOf, userOf } from "@caucus/server/internal/http";
 import type { ConsulCall, ConsulConfig } from "./routes.ts";
 
 /** On a member: the rules of the client, if it has a token of Consul. */
 export function aclOf({ request: { caller } }: ConsulCall): AclRights | undefined {
-  const rights = rightsOf(caller);
-  if (rights.principal?.kind !== "acl") return undefined;
+  if (caller.principal?.kind !== "acl") return undefined;
   // This brings `permissions` up to date.
-  rights.denial([]);
-  return rights.permissions?.acl;
+  caller.denial([]);
+  return caller.permissions?.acl;
 }
 
 /** For a wait on a member, whose answer is filtered by rights. */
 export function sightOf(call: ConsulCall): (() => Promise<string | undefined>) | undefined {
   const { caller } = call.request;
-  return rightsOf(caller).principal && (() => caller.require([]).then(() => aclOf(call)?.id));
+  return caller.principal && (() => caller.require([]).then(() => aclOf(call)?.id));
 }
 
 /** On any node. Resolves with false unless the client has a token of Consul, and rejects if that lacks all of these. */

@@ -8,7 +8,7 @@ import {
   type RestrictedTxn,
 } from "@caucus/kv/internal";
 import { compareBytes, deleteKeys, type KeyCondition, onKeys, putKey } from "@caucus/node";
-import { may, rightsOf } from "@caucus/node/internal";
+import { may } from "@caucus/node/internal";
 import { invalid, keyBytes, oldKeyBytes, quote, rangeOf } from "@caucus/server/internal/http";
 import type { Query } from "../calls/query.ts";
 import { writeOptionsOf } from "../calls/reading.ts";
@@ -86,7 +86,7 @@ async function isStored(
   }
   await caller.require(demands);
   // The audit log must show the attempt to write, not only these reads.
-  rightsOf(caller).used?.({ demands: demands.slice(1), isWrite: true });
+  caller.used?.({ demands: demands.slice(1), isWrite: true });
   return true;
 }
 

@@ -78,7 +78,7 @@ function serversOf({ leader, peers }: NodeStatus, config: ConsulConfig): Server[
 
 async function healthOf({ config, node, server }: ConsulContext): Promise<Health> {
   const survey = async (): Promise<Map<number, number | undefined>> => {
-    const all = await server.member.survey();
+    const all = await server.service.survey();
     return new Map(all.map(({ label, report }) => [label, report?.appliedIndex]));
   };
   const { commitIndex } = raftStatus(node);

@@ -1,5 +1,5 @@
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
-import type { KvService, NodeStatus } from "@caucus/node";
+import type { MemberApi, NodeStatus } from "@caucus/node";
 import type { LeaderContact } from "@caucus/server/internal";
 import { type ResponseHeaderSchema, WatchResponseSchema } from "../generated/rpc_pb.ts";
 
@@ -15,7 +15,7 @@ export function shortId(hex: string): bigint {
 
 /** What every call needs to know of this member. Its whole status would cost too much for each. */
 export class MemberView {
-  readonly #service: Pick<KvService, "status">;
+  readonly #service: Pick<MemberApi, "status">;
   readonly #cutOffMs: number;
   readonly #listeners = new Set<() => void>();
   readonly #contact: LeaderContact;
@@ -24,7 +24,7 @@ export class MemberView {
   #lookedAtMs = 0;
   #isCutOff = true;
 
-  constructor(service: Pick<KvService, "status">, contact: LeaderContact, cutOffMs: number) {
+  constructor(service: Pick<MemberApi, "status">, contact: LeaderContact, cutOffMs: number) {
     this.#service = service;
     this.#cutOffMs = cutOffMs;
     this.#contact = contact;

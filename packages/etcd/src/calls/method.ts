@@ -10,8 +10,7 @@ import {
   toBinary,
 } from "@bufbuild/protobuf";
 import { CaucusError } from "@caucus/base";
-import type { WriteOptions } from "@caucus/node";
-import type { MemberCaller } from "@caucus/node/internal";
+import type { Caller, WriteOptions } from "@caucus/node";
 import type { Server } from "@caucus/server";
 import type { RequestContext, Route, RouteKind } from "@caucus/server/internal";
 import type { Encoded, Exchange } from "./exchange.ts";
@@ -22,7 +21,7 @@ const PACE_MS = 250;
 /** What a method gets besides its messages. */
 export interface CallContext {
   /** It refuses everything if the client has shown no credential. */
-  readonly caller: MemberCaller;
+  readonly caller: Caller;
   readonly exchange: Exchange;
   readonly context: RequestContext;
   /** For all that it asks of the node. */

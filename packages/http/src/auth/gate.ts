@@ -1,5 +1,4 @@
 import type { Caller, Right } from "@caucus/node";
-import { rightsOf } from "@caucus/node/internal";
 import type { AclRights } from "@caucus/registry/internal";
 import type { Server } from "@caucus/server";
 import type { FastifyRequest } from "fastify";
@@ -24,7 +23,7 @@ export function serverGate(server: Server): Gate {
   return {
     admit: (request) => server.authenticate(callOf(request)),
     reveals: (request, right) => server.hasRight(callOf(request), right),
-    aclOf: ({ caller }) => caller.require([]).then(() => rightsOf(caller).permissions?.acl),
+    aclOf: ({ caller }) => caller.require([]).then(() => caller.permissions?.acl),
   };
 }
 

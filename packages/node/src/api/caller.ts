@@ -1,11 +1,5 @@
 import type { CaucusError } from "@caucus/base";
-import {
-  INVALID_CREDENTIAL,
-  type Permissions,
-  type Principal,
-  type RefusedResult,
-  type RequiredPermission,
-} from "@caucus/kv";
+import type { Permissions, Principal, RefusedResult, RequiredPermission } from "@caucus/kv";
 import type { KeyValues } from "./kv-service.ts";
 import type { Leases } from "./lease-service.ts";
 
@@ -29,14 +23,36 @@ export interface Caller {
   /** `watch` can't wait for newer rights, so `require` the reading of its range first. */
   readonly keyValues: KeyValues;
   readonly leases: Leases;
+  /** Undefined if the client has shown no credential, or needs none. */
+  readonly principal: Principal | undefined;
+  /** As they were when the credential was last found to be genuine; undefined if it never was. */
+  readonly permissions: Permissions | undefined;
+  /** In ms since the epoch; undefined unless its credential is the token of a sign-in. */
+  readonly acceptedUntilMs: number | undefined;
+  /** What was judged last. */
+  readonly demands: readonly RequiredPermission[];
+  /** Set by whoever wants to be told. */
+  readonly used: ((use: KeyUse) => void) | undefined;
+  /** Judges by what this node has applied, however old that is. */
+  denial(demands: readonly RequiredPermission[]): RefusedResult | undefined;
+  /** Whether {@link require} would succeed without waiting for anything. */
+  hasAtOnce(demands: readonly RequiredPermission[]): boolean;
+  /** Like {@link require}, but always catches up first. */
+  checkAnew(demands: readonly RequiredPermission[]): Promise<void>;
   /** Rejects unless the client may have all that is demanded. */
   require(demands: readonly RequiredPermission[]): Promise<void>;
   /**
    * For whatever lasts longer than one answer, after `require`: calls `end` once the client may no
-   * longer have it.
+   * longer have it. Unless it `isStream`, the default, it does not count towards the streams of its user.
    * @throws CaucusError if that is so already, or if its user has too many streams
    */
-  hold(demands: readonly RequiredPermission[], end: (error: CaucusError) => void): Hold;
+  hold(
+    demands: readonly RequiredPermission[],
+    end: (error: CaucusError) => void,
+    isStream?: boolean,
+  ): Hold;
+  /** Counts one more stream of its user, and returns what ends it. */
+  countStream(): (() => void) | undefined;
   /** @throws CaucusError `rate_limited` if its user sends too many */
   countRequest(): void;
 }
@@ -59,48 +75,25 @@ export interface Hold {
 /** Any client of a node that has no secret. */
 export function uncheckedCaller(service: KeyValues & Leases): Caller {
   const hold: Hold = { stands: () => true, release: () => {} };
-  const caller: Caller = {
+  return {
     keyValues: service,
     leases: service,
+    principal: undefined,
+    permissions: undefined,
+    acceptedUntilMs: undefined,
+    demands: [],
+    used: undefined,
+    denial: () => undefined,
+    hasAtOnce: () => true,
+    checkAnew: async () => {},
     require: async () => {},
     hold: () => hold,
+    countStream: () => undefined,
     countRequest: () => {},
   };
-  return withRights(caller, ALL_RIGHTS);
-}
-
-/** What the packages of Caucus ask about a caller. `CheckedCaller` describes the fields. */
-export interface CallerRights {
-  denial(demands: readonly RequiredPermission[]): RefusedResult | undefined;
-  hasAtOnce(demands: readonly RequiredPermission[]): boolean;
-  checkAnew?(demands: readonly RequiredPermission[]): Promise<void>;
-  readonly used?: ((use: KeyUse) => void) | undefined;
-  countStream?(): (() => void) | undefined;
-  readonly principal?: Principal | undefined;
-  readonly permissions?: Permissions | undefined;
-  readonly acceptedUntilMs?: number | undefined;
-  readonly demands?: readonly RequiredPermission[];
-}
-
-const ALL_RIGHTS: CallerRights = { denial: () => undefined, hasAtOnce: () => true };
-const NO_RIGHTS: CallerRights = { denial: () => INVALID_CREDENTIAL, hasAtOnce: () => false };
-
-const RIGHTS = Symbol("rights");
-/** It names its caller, so that a copy or a wrapper of that inherits no right. */
-type Marked = Caller & { [RIGHTS]?: { readonly of: Caller; readonly rights: CallerRights } };
-
-export function withRights(caller: Caller, rights: CallerRights): Caller {
-  (caller as Marked)[RIGHTS] = { of: caller, rights };
-  return caller;
-}
-
-/** A caller that this package has not made has no rights. */
-export function rightsOf(caller: Caller | undefined): CallerRights {
-  const mark = (caller as Marked | undefined)?.[RIGHTS];
-  return mark !== undefined && mark.of === caller ? mark.rights : NO_RIGHTS;
 }
 
 /** Judges by what this node has applied, however old that is. */
 export function may(caller: Caller, ...demands: readonly RequiredPermission[]): boolean {
-  return rightsOf(caller).denial(demands) === undefined;
+  return caller.denial(demands) === undefined;
 }

@@ -85,16 +85,16 @@ export interface GossipService {
    */
   members(): readonly GossipedNode[];
   /** A cheap text that stays the same only while the nodes, their liveness and their keys do. */
-  changeMark?(): string;
+  changeMark(): string;
   /** Gossip addresses of the configured seeds, as their names currently resolve. */
   seeds(): readonly string[];
-  /** The cluster that this node may serve or join. Without this method, any will do. */
-  seedCluster?(): SeedCluster;
+  /** The cluster that this node may serve or join. */
+  seedCluster(): SeedCluster;
   /**
    * Whether more than merged gossip connects this member with another cluster: the seeds of some node,
    * or a former member of that cluster at this node's gossip address.
    */
-  isLinkedTo?(cluster: string): boolean;
+  isLinkedTo(cluster: string): boolean;
 
   /** The value of one of this node's own keys; undefined if there is none or it was deleted. */
   get(key: string): string | undefined;
@@ -110,16 +110,16 @@ export interface GossipService {
   warnings(): readonly string[];
 
   /** @internal The share of the table of nodes, from 0 to 1, that can't be evicted. */
-  tableUsage?(): number;
+  tableUsage(): number;
 
   /** Counters since the node started. */
   stats(): ChitchatStats;
 
   /** Tells the other nodes which of this node's instances in the registry fail. */
-  tellFailing?(failing: string): void;
+  tellFailing(failing: string): void;
 
   /** False while `service` is the default one, which nobody has named. */
-  readonly isServiceChosen?: boolean;
+  readonly isServiceChosen: boolean;
   service(): ServiceInfo;
   updateService(service: ServiceInfo): void;
 }

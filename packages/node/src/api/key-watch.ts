@@ -90,7 +90,7 @@ export interface KeyWatch {
   /** Asks for a mark, which follows once the watch has reached the node's latest revision of now. */
   mark(): void;
   /** @internal Whether it can't reach the latest revision before an open deletion has passed its range. */
-  awaitsDeletion?(): boolean;
+  awaitsDeletion(): boolean;
   close(): void;
 }
 
@@ -102,7 +102,7 @@ export function closedBy(watch: KeyWatch, close: () => void): KeyWatch {
     },
     resume: () => watch.resume(),
     mark: () => watch.mark(),
-    awaitsDeletion: () => watch.awaitsDeletion?.() === true,
+    awaitsDeletion: () => watch.awaitsDeletion(),
     close,
   };
 }

@@ -16,13 +16,16 @@ import type {
   TransactResult,
   Txn,
 } from "@caucus/kv";
+import type { Throttle } from "@caucus/kv/internal";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { PageEncoding } from "../runtime/page-format.ts";
-import type { Readers } from "../runtime/readers.ts";
+import type { Readers, ReadTask } from "../runtime/readers.ts";
+import type { ConsulReads } from "./consul-reads.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
 import type { Leases } from "./lease-service.ts";
+import type { TrafficQuery } from "./load-reports.ts";
 import type { MemberSurvey } from "./member-report.ts";
-import type { RequestContext, RequestTrace } from "./request-context.ts";
+import type { RequestContext } from "./request-context.ts";
 
 /**
  * `linearizable`: sees every write acknowledged before the call. `local`: sees what this node has
@@ -50,18 +53,7 @@ export interface WriteOptions {
   readonly session?: SessionTag | undefined;
   /** The write fails with `lock_lost` unless this token holds its lock when the write is applied. */
   readonly fencing?: FencingToken | undefined;
-  /**
-   * Asked when a large write that had to wait could begin. If this returns false, nobody waits for
-   * the answer any more, and the write is not made. Default: it always begins.
-   */
-  readonly isWanted?: () => boolean;
-  /**
-   * Is told how many bytes of records the result will probably have. If it returns a promise, the
-   * request begins only after that, so that a server can wait for the memory of its answer.
-   */
-  readonly room?: { hold(bytes: number): Promise<void> | undefined } | undefined;
-  readonly trace?: RequestTrace;
-  /** @internal The request that this is a step of. It takes the place of `isWanted`, `room` and `trace`. */
+  /** The request that this is a step of. A member's own work has none. */
   readonly context?: RequestContext | undefined;
 }
 
@@ -84,8 +76,7 @@ export interface ReadOptions {
    * lacks it catches up first, even for a local read; if it can't, that fails with `unavailable`.
    */
   readonly revision?: number | undefined;
-  readonly trace?: RequestTrace;
-  /** @internal The request that this is a step of. It takes the place of `isWanted`, `room` and `trace`. */
+  /** The request that this is a step of. A member's own work has none. */
   readonly context?: RequestContext | undefined;
 }
 
@@ -95,11 +86,9 @@ export interface ListOptions extends ReadOptions {
   /** See {@link KeyValues.openView}. */
   readonly view?: ListView | undefined;
   /**
-   * Asks for {@link KeyListing.count} too. A count can take many turns, and fails with `unavailable`
-   * once `isWanted` returns false. No view keeps its revision from being compacted.
+   * Asks for {@link KeyListing.count} too. A count can take many turns, and ends with its request. No view keeps its
+   * revision from being compacted. `anew`: the node first forgets its earlier counts.
    */
-  readonly count?: { readonly isWanted: () => boolean } | undefined;
-  /** @internal Like `count`, while the request is open. `anew`: the node first forgets its earlier counts. */
   readonly counts?: true | "anew" | undefined;
   /** @internal The page is returned as `encoded`, without `entries`. */
   readonly encoding?: PageEncoding | undefined;
@@ -381,6 +370,13 @@ export interface KeyValues {
    * `invalid_argument`, `overloaded` if too many watches are open, or `unavailable`.
    */
   watch(request: WatchRequest, sink: WatchSink): KeyWatch;
+  /** Runs a read of many steps behind the read barrier. */
+  runTask<Input, Result>(
+    task: ReadTask<Input, Result>,
+    input: Input,
+    options: TaskOptions,
+  ): Promise<Result>;
+  readonly consul: ConsulReads;
 }
 
 export interface TaskOptions extends Omit<ReadOptions, "revision"> {
@@ -419,7 +415,11 @@ export interface ClusterAdministration {
   /** Explains the state of the cluster in sentences. Asks the leader if there is one. */
   explain(): Promise<Explanation>;
   /** Asks every member about itself. Takes a second at most, and needs no leader. */
-  survey?(): Promise<readonly MemberSurvey[]>;
+  survey(): Promise<readonly MemberSurvey[]>;
+  /** Like `survey`, with the traffic in each report. */
+  surveyTraffic(query: TrafficQuery): Promise<readonly MemberSurvey[]>;
+  /** From the local state; empty while the node serves nothing. */
+  throttles(): readonly Throttle[];
   /**
    * Deletes log entries up to `upTo`. The default, which is also the maximum, is the last entry
    * that is both applied and durable on this node. Returns the index up to which entries have been
@@ -442,7 +442,7 @@ export interface NodeInspection<Status = NodeStatus | AgentStatus> {
    * A cheap signal of change: a text that stays the same only while state, role, term, leader,
    * members, state levels, autopilot and gossip do. Writes of keys and time do not change it.
    */
-  changeMark?(): string;
+  changeMark(): string;
   readiness(): Readiness;
   /**
    * Whether this node leads, as a quorum has confirmed after the call. False if that takes more than
@@ -451,12 +451,15 @@ export interface NodeInspection<Status = NodeStatus | AgentStatus> {
   confirmLeadership(): Promise<boolean>;
 }
 
-/** Everything that a node with Raft offers to its edges. It checks no rights, unlike a `Caller`. */
-export interface KvService
+/** Everything that a member offers to its edges. It checks no rights, unlike a `Caller`. */
+export interface MemberApi<Status = NodeStatus>
   extends KeyValues,
     Leases,
     ClusterAdministration,
-    NodeInspection<NodeStatus> {}
+    NodeInspection<Status> {}
+
+/** That of a member, or an agent's, which refuses all but its inspection. */
+export type NodeApi = MemberApi<NodeStatus | AgentStatus>;
 
 /** Lists that name one view can all read the revision of the first one. */
 export interface ListView {

@@ -19,7 +19,7 @@ export interface Leases {
   /** Like `getLease` without the keys, so it never waits for a deletion. */
   getLeaseTime(lease: bigint, options?: LeaseOptions): Promise<LeaseTimes>;
   /** Like `listLeases`, for the locks that leases hold, in the order of their names. */
-  listLocks?(after: Uint8Array, limit: number, options?: LeaseOptions): Promise<LockListing>;
+  listLocks(after: Uint8Array, limit: number, options?: LeaseOptions): Promise<LockListing>;
 }
 
 export interface LeaseOptions {

@@ -13,7 +13,7 @@ export interface NodeObserver {
   /** Called when storage has written and fsynced a batch. */
   synced(durationMs: number): void;
   /** @internal Called for each voter every five seconds. */
-  measuredRoundTrip?(label: number, tookMs: number): void;
+  measuredRoundTrip(label: number, tookMs: number): void;
 }
 
 /** Appends in flight to one peer; known only to the leader. */
@@ -60,7 +60,7 @@ export interface NodeMetrics {
   /** @internal Set by the server, which counts the calls, so that other members can ask for them. */
   traffic?: ((query: TrafficQuery) => TrafficReport) | undefined;
   /** @internal How full each replicated table is, from 0 to 1. */
-  tableRatios?(): [table: string, ratio: number][];
+  tableRatios(): [table: string, ratio: number][];
   /** Size of the database files in bytes; 0 when nothing is stored on disk. */
   diskBytes(): Promise<number>;
   /**

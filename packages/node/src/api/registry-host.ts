@@ -7,7 +7,7 @@ export interface RegistryHost {
   /** Called while entries that change the registry are applied, but not for a snapshot. */
   onWritten(listener: () => void): void;
   /** Called when any entries or a snapshot have been applied, and when the node stops serving. */
-  onApplied?(listener: () => void): void;
+  onApplied(listener: () => void): void;
   /** Called on the leader, for `renewOnLeader` of any member. */
   onRenewals(hear: (nodes: readonly string[]) => void): void;
 }

@@ -1,5 +1,4 @@
 /** The request of which a call of the node is a step. */
-import { CaucusError } from "@caucus/base";
 import type { WorkOwner } from "../runtime/fair-queue.ts";
 
 /** The value of a field of {@link RequestTrace} while the request waits, and after it has failed. */
@@ -30,63 +29,26 @@ export interface RequestContext extends RequestTrace, WorkOwner {
   readonly hold?: ((bytes: number) => Promise<void> | undefined) | undefined;
 }
 
-/** `WriteOptions` and `ListOptions` describe these. */
-interface Options {
-  readonly context?: RequestContext | undefined;
-  readonly isWanted?: () => boolean;
-  readonly room?: { hold(bytes: number): Promise<void> | undefined } | undefined;
-  readonly trace?: RequestTrace;
-  readonly count?: { readonly isWanted: () => boolean } | undefined;
-}
-
-/** A server passes its context. Other programs pass the released options, which say the same in parts. */
-export function contextOf(options: Options): RequestContext {
-  return options.context ?? new ContextOfOptions(options);
-}
-
 const NO_CONNECTION = {};
 
-class ContextOfOptions implements RequestContext {
+/** The context of the options, or else one for a member's own work, which no client waits for. */
+export function contextOf(options: {
+  readonly context?: RequestContext | undefined;
+}): RequestContext {
+  return options.context ?? new OwnWork();
+}
+
+class OwnWork implements RequestContext {
   readonly client = "";
   readonly connection: object = NO_CONNECTION;
   readonly turnMs = 0;
-  readonly hold: RequestContext["hold"];
-  readonly #options: Options;
-  readonly #trace: RequestTrace;
-
-  constructor(options: Options) {
-    const { room, trace = { logIndex: 0, confirmMs: 0 } } = options;
-    this.hold = room && ((bytes) => room.hold(bytes));
-    this.#options = options;
-    this.#trace = trace;
-  }
-
-  get isOpen(): boolean {
-    return this.#options.isWanted?.() ?? true;
-  }
-
-  get logIndex(): number {
-    return this.#trace.logIndex;
-  }
-
-  set logIndex(index: number) {
-    this.#trace.logIndex = index;
-  }
-
-  get confirmMs(): number {
-    return this.#trace.confirmMs;
-  }
-
-  set confirmMs(ms: number) {
-    this.#trace.confirmMs = ms;
-  }
+  readonly isOpen = true;
+  logIndex = 0;
+  confirmMs = 0;
 
   leftMs(): number {
     return Number.POSITIVE_INFINITY;
   }
 
-  check(): void {
-    if (this.#options.count?.isWanted() === false)
-      throw new CaucusError("unavailable", "the count was given up");
-  }
+  check(): void {}
 }

@@ -1,15 +1,15 @@
-/** The KvService of one node: its store without any checks, and what operators ask of it. */
+/** The MemberApi of one node: its store without any checks, and what operators ask of it. */
 
 import { CaucusError } from "@caucus/base";
-import { type Command, listNodes, type MembershipPolicy, readMembershipPolicy } from "@caucus/kv";
+import { listNodes, type MembershipPolicy, readMembershipPolicy } from "@caucus/kv";
 import { readThrottles, type Throttle } from "@caucus/kv/internal";
 import type { LogIndex } from "@caucus/raft";
 import type { AdminReply, AdminRequest } from "@caucus/rpc";
 import type {
   Explanation,
   KnownNode,
-  KvService,
   LearnerRequest,
+  MemberApi,
   MembershipRequest,
   MembershipResult,
   MembershipView,
@@ -17,12 +17,8 @@ import type {
   PolicyRequest,
   Readiness,
   RemovalRequest,
-  WriteOptions,
-  WriteResult,
 } from "../api/kv-service.ts";
 import type { TrafficQuery } from "../api/load-reports.ts";
-import type { ConsulReads } from "../api/member/consul-reads.ts";
-import { OWN_SERVICES } from "../api/member/member-api.ts";
 import type { MemberSurvey } from "../api/member-report.ts";
 import { explainFrom } from "../membership/explain-from.ts";
 import { surveyMembers } from "../membership/member-reports.ts";
@@ -40,27 +36,16 @@ const LEADERSHIP_TIMEOUT_MS = 1_000;
 /** How long purging the log waits until the state of its entries is durable, in ms. */
 const PURGE_WAIT_MS = 1_000;
 
-/** The released `KvService` is both in one object. Inheriting spares a layer that would only pass calls on. */
-export class MemberService extends Store implements KvService {
-  /** Releases up to 0.7.0 took the command's encoding too. It is not needed. */
-  declare readonly write: (
-    command: Command,
-    options?: WriteOptions & { readonly encoded?: Uint8Array },
-  ) => Promise<WriteResult>;
+/** Inheriting spares a layer that would only pass calls on. */
+export class MemberService extends Store implements MemberApi {
   readonly administration: Administration;
   readonly #parts: MemberParts;
 
   /** @internal */
   constructor(parts: MemberParts) {
     super(parts);
-    OWN_SERVICES.add(this);
     this.#parts = parts;
     this.administration = parts.administration;
-  }
-
-  /** Releases up to 0.7.0 offered `changed`, which the node calls itself. */
-  override get consul(): ConsulReads & { changed(): void } {
-    return Object.assign(super.consul, { changed: () => this.#parts.sessionWaits.changed() });
   }
 
   get cluster(): string | undefined {
@@ -124,7 +109,7 @@ export class MemberService extends Store implements KvService {
 
   changeMark(): string {
     const { gossip, lifecycle, promises } = this.#parts;
-    const own = `${lifecycle.state} ${promises.cluster} ${gossip.service?.changeMark?.()}`;
+    const own = `${lifecycle.state} ${promises.cluster} ${gossip.service?.changeMark()}`;
     if (lifecycle.active === undefined) return own;
     const { autopilot, raft } = lifecycle.active;
     const { configuration, leader, role, term } = raft.driver.view();

@@ -3,7 +3,7 @@ import type { StateChange } from "@caucus/kv";
 import type { ClusterId, LogState, Member, MemberKey } from "@caucus/raft";
 import type { NodeCalls } from "@caucus/rpc";
 import { divergedAdvice } from "@caucus/storage";
-import type { KvService } from "../api/kv-service.ts";
+import type { MemberApi } from "../api/kv-service.ts";
 import type { AccessControl } from "../auth/access-control.ts";
 import { bootstrapLog, type InitialSettings } from "../membership/bootstrap/bootstrap-log.ts";
 import { introduce } from "../membership/introduction.ts";
@@ -21,7 +21,7 @@ import type { NodeRegistryHost } from "./registry-host.ts";
 
 /** The services that Raft reports to. They are built after the runner, and before Raft starts. */
 export interface NodeServices {
-  readonly service: Pick<KvService, "readiness">;
+  readonly service: Pick<MemberApi, "readiness">;
   readonly sessionWaits: { changed(): void };
   readonly deletionWaits: { changed(): void };
   readonly access: AccessControl;
@@ -154,7 +154,7 @@ export class RaftRunner {
       space: storage.space,
       identify: this.#identify,
       gossip: () => gossip.service?.members() ?? [],
-      isLinkedTo: (other) => gossip.service?.isLinkedTo?.(other) === true,
+      isLinkedTo: (other) => gossip.service?.isLinkedTo(other) === true,
       report: (query) => ({
         ...metrics.report({ events, raft, state }, [
           ...service.readiness().reasons,

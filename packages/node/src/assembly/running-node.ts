@@ -1,7 +1,7 @@
 import type { Duplex } from "node:stream";
 import type { CaucusError } from "@caucus/base";
 import type { GossipService } from "../api/gossip-service.ts";
-import type { KvService } from "../api/kv-service.ts";
+import type { MemberApi } from "../api/kv-service.ts";
 import type { NodeMetrics } from "../api/node-metrics.ts";
 import type { RegistryHost } from "../api/registry-host.ts";
 import type { AccessControl } from "../auth/access-control.ts";
@@ -20,7 +20,7 @@ export type NodeEnd =
 
 /** A running node, as seen by its process. */
 export interface RunningNode {
-  readonly service: KvService;
+  readonly service: MemberApi;
   /** For edges that check the rights of their clients, with a `CheckedCaller` each. */
   readonly access: AccessControl;
   readonly backups: Backups;

@@ -16,7 +16,7 @@ import {
   type RequiredPermission,
   type Right,
 } from "@caucus/kv";
-import { type Caller, type Credential, type Hold, type KeyUse, withRights } from "../api/caller.ts";
+import type { Caller, Credential, Hold, KeyUse } from "../api/caller.ts";
 import type { ReadOptions } from "../api/kv-service.ts";
 import { commandError } from "../api/refusals.ts";
 import { uncheckedError } from "../requests/authorizer.ts";
@@ -41,7 +41,6 @@ export class CheckedCaller implements Caller {
   readonly principal: Principal | undefined;
   /** Is told of each refusal for lack of a credential, a right or room within a limit. */
   readonly refused: (error: CaucusError) => void;
-  /** Set by whoever wants to be told. */
   used: ((use: KeyUse) => void) | undefined;
   /** @internal Called whenever one of its open streams is judged, and may go on. */
   held: ((access: AccessControl, caller: CheckedCaller) => void) | undefined;
@@ -64,20 +63,16 @@ export class CheckedCaller implements Caller {
     this.principal = credential.principal;
     this.keyValues = new Store(access.storeParts, this);
     this.leases = this.keyValues;
-    withRights(this, this);
   }
 
-  /** As they were when the credential was last found to be genuine; undefined if it never was. */
   get permissions(): Permissions | undefined {
     return this.#permissions;
   }
 
-  /** In ms since the epoch; undefined unless its credential is the token of a sign-in. */
   get acceptedUntilMs(): number | undefined {
     return this.#credential.acceptedUntilMs;
   }
 
-  /** What was judged last. */
   get demands(): readonly RequiredPermission[] {
     return this.#demands;
   }
@@ -113,7 +108,6 @@ export class CheckedCaller implements Caller {
     );
   }
 
-  /** Judges by what this node has applied, however old that is. */
   denial(demands: readonly RequiredPermission[]): RefusedResult | undefined {
     const { isWithdrawn, principal, tokenHash } = this.#credential;
     const view = this.#access.view();
@@ -129,11 +123,6 @@ export class CheckedCaller implements Caller {
     return isWithdrawn?.() === true ? INVALID_CREDENTIAL : undefined;
   }
 
-  /** @deprecated Use `denial`. */
-  objection(demands: readonly RequiredPermission[]): RefusedResult | undefined {
-    return this.denial(demands);
-  }
-
   /** Throws the {@link denial}, if there is one. */
   check(demands: readonly RequiredPermission[]): void {
     const denial = this.denial(demands);
@@ -147,7 +136,6 @@ export class CheckedCaller implements Caller {
     else this.check(demands);
   }
 
-  /** Whether {@link require} would succeed without waiting for anything. */
   hasAtOnce(demands: readonly RequiredPermission[]): boolean {
     return this.denial(demands) === undefined && demands.every(worksWithoutQuorum);
   }
@@ -178,7 +166,6 @@ export class CheckedCaller implements Caller {
     return this.#nextRefresh;
   }
 
-  /** Unless it `isStream`, it does not count towards the streams of its user. */
   hold(
     demands: readonly RequiredPermission[],
     end: (error: CaucusError) => void,

@@ -1,5 +1,5 @@
 import { type AclRights, ANONYMOUS } from "@caucus/kv/internal";
-import type { CallerRights } from "../api/caller.ts";
+import type { Caller } from "../api/caller.ts";
 
 /**
  * H104: how a caller counts in the limits of a node. A `user` has a credential, or needs none. A
@@ -12,7 +12,7 @@ export type Standing = "user" | "guest" | "stranger";
 export function standingOf({
   permissions,
   principal,
-}: Pick<CallerRights, "permissions" | "principal">): Standing {
+}: Pick<Caller, "permissions" | "principal">): Standing {
   // Only the clients of a port's anonymous role have a certificate without an end.
   if (principal?.kind === "certificate") return principal.expiresAtMs === 0 ? "guest" : "user";
   return principal?.kind === "acl" && principal.hash === ANONYMOUS

@@ -1,7 +1,7 @@
 /** Makes backups of a running member, and keeps their status in the cluster. */
 import { assert, CaucusError } from "@caucus/base";
 import { BACKUP_TEXT_LENGTH_MAX, type BackupStatus, readBackupStatus } from "@caucus/kv";
-import type { KvService, ReadOptions } from "../api/kv-service.ts";
+import type { MemberApi, ReadOptions } from "../api/kv-service.ts";
 import type { AccessControl } from "../auth/access-control.ts";
 import { type BackupSource, openBackupSource } from "../readers/backup-pages.ts";
 import { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
@@ -27,7 +27,7 @@ export interface OpenBackup {
 export type StatusChange = (status: BackupStatus) => Partial<BackupStatus> | undefined;
 
 export interface NodeBackupsParts extends NodeContext, Pick<WitnessParts, "active"> {
-  readonly service: Pick<KvService, "completeHistory" | "history" | "status">;
+  readonly service: Pick<MemberApi, "completeHistory" | "history" | "status">;
   readonly access: Pick<AccessControl, "catchUp" | "dateMs" | "writeAsMember">;
 }
 

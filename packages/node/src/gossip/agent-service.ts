@@ -1,11 +1,10 @@
-import { CaucusError, withDeprecated } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import type { GossipService } from "../api/gossip-service.ts";
 import type {
   AgentStatus,
   ClusterAdministration,
   KeyValues,
-  NodeInspection,
-  Readiness,
+  MemberApi,
 } from "../api/kv-service.ts";
 import type { Leases } from "../api/lease-service.ts";
 
@@ -22,13 +21,11 @@ export const AGENT_NOTICE: string =
 export interface AgentOptions {
   readonly apiAddress: string;
   readonly version: string;
-  readonly gossip: Pick<GossipService, "warnings">;
+  readonly gossip?: Pick<GossipService, "warnings">;
 }
 
 /** Status and readiness of a node that only takes part in gossip. */
-export function createAgentService(
-  options: Omit<AgentOptions, "gossip"> & Partial<AgentOptions>,
-): NodeInspection<AgentStatus> & typeof REFUSED_WITHOUT_RAFT {
+export function createAgentService(options: AgentOptions): MemberApi<AgentStatus> {
   const { apiAddress, gossip, version } = options;
   return {
     ...REFUSED_WITHOUT_RAFT,
@@ -36,11 +33,7 @@ export function createAgentService(
     isPoisoned: false,
     status: () => ({ state: "gossip-only", apiAddress, version }),
     changeMark: () => "",
-    readiness: () =>
-      withDeprecated<Readiness>(
-        { isReady: true, reasons: [AGENT_NOTICE, ...(gossip?.warnings() ?? [])] },
-        { ready: true },
-      ),
+    readiness: () => ({ isReady: true, reasons: [AGENT_NOTICE, ...(gossip?.warnings() ?? [])] }),
     confirmLeadership: async () => false,
   };
 }
@@ -64,7 +57,10 @@ export const REFUSED_WITHOUT_RAFT: KeyValues & Leases & ClusterAdministration = 
   getLeaseTime: refuse,
   listLeases: refuse,
   listLeaseIds: refuse,
+  listLocks: refuse,
   watch: refuseNow,
+  runTask: refuse,
+  consul: { transact: refuse, sessions: refuse, session: refuse, sessionsChanged: refuse },
   initialize: refuseChange,
   addLearner: refuseChange,
   changeMembership: refuseChange,
@@ -74,6 +70,9 @@ export const REFUSED_WITHOUT_RAFT: KeyValues & Leases & ClusterAdministration = 
   membership: refuseNow,
   knownNodes: refuseNow,
   explain: refuse,
+  survey: refuse,
+  surveyTraffic: refuse,
+  throttles: () => [],
   purgeLog: refuse,
 };
 

@@ -22,13 +22,13 @@ import {
   sessionsAfter,
   unguarded,
 } from "@caucus/kv/internal";
-import type { ReadOptions } from "../api/kv-service.ts";
 import type {
   ConsulReads,
   ConsulSessionListing,
   ConsulSessionQuery,
   ListedConsulSession,
-} from "../api/member/consul-reads.ts";
+} from "../api/consul-reads.ts";
+import type { ReadOptions } from "../api/kv-service.ts";
 import { commandError } from "../api/refusals.ts";
 import { checkLimit } from "../replica/state-reads.ts";
 import type { Authorizer } from "./authorizer.ts";

@@ -27,6 +27,7 @@ import {
   toHave,
 } from "@caucus/kv";
 import { checkPassed, covers } from "@caucus/kv/internal";
+import type { ConsulReads } from "../api/consul-reads.ts";
 import {
   closedBy,
   type KeyWatch,
@@ -57,7 +58,6 @@ import type {
   Leases,
   LeaseTimes,
 } from "../api/lease-service.ts";
-import type { ConsulReads } from "../api/member/consul-reads.ts";
 import { contextOf, type RequestContext } from "../api/request-context.ts";
 import { readPage } from "../readers/list-pages.ts";
 import {
@@ -163,7 +163,7 @@ export class Store implements KeyValues, Leases {
         const find = (): KeyListing | Promise<KeyListing> =>
           readPage(parts, range, limit, options, { check, guard });
         const page = this.#oldValues?.list(range, options, check, find) ?? find();
-        if ((options.count ?? options.counts) === undefined) return page;
+        if (options.counts === undefined) return page;
         return Promise.resolve(page).then((found) => counted(found, context));
       },
     });

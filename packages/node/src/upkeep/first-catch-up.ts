@@ -14,7 +14,7 @@ const RETRY_MS = 100;
 /** Marks a directory that has no state. Call it before Raft can apply anything. */
 export async function markIfEmpty(identity: IdentityStore, state: PointReader): Promise<void> {
   if (identity.current.readableIndex !== undefined || readAppliedPosition(state).index > 0) return;
-  await identity.setReadableIndex?.(NOT_YET);
+  await identity.setReadableIndex(NOT_YET);
 }
 
 export class FirstCatchUp implements MemberJob {
@@ -44,7 +44,7 @@ export class FirstCatchUp implements MemberJob {
       else {
         this.#readableIndex = raft.driver.view().appliedIndex;
         // If this write fails, the member only has to catch up again after its next start.
-        await identity.setReadableIndex?.(this.#readableIndex).catch(() => {});
+        await identity.setReadableIndex(this.#readableIndex).catch(() => {});
       }
     }
   }

@@ -32,7 +32,7 @@ export class MemberFeed {
   constructor(node: FeedingNode) {
     this.#node = node;
     node.registry.onWritten(() => this.#wakeIfChanged());
-    node.registry.onApplied?.(() => this.#lookSoon());
+    node.registry.onApplied(() => this.#lookSoon());
     this.#lookSoon();
   }
 

@@ -13,7 +13,6 @@ import {
   readRole,
 } from "@caucus/kv/registry";
 import type { Caller, WriteResult } from "@caucus/node";
-import { rightsOf } from "@caucus/node/internal";
 import { type Grants, type NameRange, type ServiceVerb, sightOf } from "../core/grants.ts";
 import type { ClusterLink, RegistryUser } from "../driver/ports.ts";
 import type { Leadership } from "../driver/presence-keeper.ts";
@@ -79,9 +78,8 @@ export class RegistrySource {
 
   /** The rights that this member knows count however old they are: discovery must outlast the quorum. */
   userOf(caller: Caller): RegistryUser {
-    const checked = rightsOf(caller);
     const may = (verb: ServiceVerb, name: string): boolean =>
-      checked.denial([onService(verb, name)]) === undefined;
+      caller.denial([onService(verb, name)]) === undefined;
     return {
       async require(verb, name) {
         if (!may(verb, name)) await caller.require([onService(verb, name)]);
@@ -96,16 +94,16 @@ export class RegistrySource {
       },
       async acl() {
         await caller.require([]);
-        return checked.permissions?.acl;
+        return caller.permissions?.acl;
       },
       async requireAcl(...demands) {
-        if (checked.principal?.kind !== "acl") return false;
-        if (checked.denial([ofAcl(...demands)]) !== undefined)
+        if (caller.principal?.kind !== "acl") return false;
+        if (caller.denial([ofAcl(...demands)]) !== undefined)
           await caller.require([ofAcl(...demands)]);
         return true;
       },
       write: (command) =>
-        caller.keyValues.write(ownedBy(checked.permissions?.user ?? "", command)).then(indexAfter),
+        caller.keyValues.write(ownedBy(caller.permissions?.user ?? "", command)).then(indexAfter),
     };
   }
 
@@ -127,10 +125,9 @@ export class RegistrySource {
 
   /** Of a caller that has been admitted. `expiresInMs` is undefined if its credential lasts. */
   grantsOf(caller: Caller): { grants: Grants; user: string; expiresInMs: number | undefined } {
-    const rights = rightsOf(caller);
-    const { acceptedUntilMs, permissions, principal } = rights;
+    const { acceptedUntilMs, permissions, principal } = caller;
     if (permissions === undefined || principal === undefined) {
-      const isOpen = rights.denial([onService("register", "")]) === undefined;
+      const isOpen = caller.denial([onService("register", "")]) === undefined;
       return { grants: isOpen ? EVERYTHING : grantsBy(() => []), user: "", expiresInMs: undefined };
     }
     const { acl, expiresAtMs = 0, ranges, token, user } = permissions;

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import type { Caller, NodeInspection } from "@caucus/node";
+import { type Caller, createAgentService } from "@caucus/node";
 import { contextOf } from "../../test/contexts.ts";
 import type { RouteReply } from "../http/exchange.ts";
 import { ClientCounts } from "../limits/call-slots.ts";
 import { Server } from "../server.ts";
 import type { Applicant } from "./admission.ts";
 
-const service = { status: () => ({ state: "gossip-only" }) } as NodeInspection;
+const service = createAgentService({ apiAddress: "h:1", version: "0" });
 
 const ignored = { header: () => ignored } as never as RouteReply;
 const secured = () => new Server({ service, security: {} as never });

@@ -1,12 +1,6 @@
 import { CaucusError } from "@caucus/base";
-import type { Caller } from "@caucus/node";
-import {
-  type MemberApi,
-  type MemberCaller,
-  rightsOf,
-  type Standing,
-  standingOf,
-} from "@caucus/node/internal";
+import type { Caller, MemberApi } from "@caucus/node";
+import { type Standing, standingOf } from "@caucus/node/internal";
 import type { Auditor } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
 import { isAgentsOwn, isRated, isThrottled, type RouteKind } from "../context/route.ts";
@@ -43,7 +37,7 @@ export interface Applicant {
 
 interface AdmissionParts {
   readonly config: ServerConfig;
-  readonly member: MemberApi;
+  readonly service: Pick<MemberApi, "throttles">;
   readonly anybody: Caller | undefined;
   readonly lane: ProbeLane;
   readonly rates: RateLimiter;
@@ -62,7 +56,7 @@ export class Admission {
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
     this.#log = new RequestLog(parts.config);
-    this.#throttles = new Throttles(() => parts.member.throttles());
+    this.#throttles = new Throttles(() => parts.service.throttles());
     if (parts.config.metrics) parts.config.metrics.traffic = (query) => this.traffic.report(query);
     const series = parts.metrics.series("caucus_http");
     series.counter(
@@ -194,9 +188,9 @@ export class Admission {
     const { context } = applicant;
     const { anybody } = this.#parts;
     const accept = (caller: Caller | undefined): Standing | Promise<Standing> => {
-      if (caller !== undefined) context.caller = caller as MemberCaller;
+      if (caller !== undefined) context.caller = caller;
       if (anybody !== undefined) return "user";
-      return applicant.standing?.() ?? (caller ? standingOf(rightsOf(caller)) : "stranger");
+      return applicant.standing?.() ?? (caller ? standingOf(caller) : "stranger");
     };
     if (anybody === undefined && context.route.access === "public") return "stranger";
     const caller = anybody ?? applicant.authenticate();

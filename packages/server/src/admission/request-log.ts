@@ -1,6 +1,5 @@
 import { type LogFields, TokenBucket } from "@caucus/base";
 import { UNFINISHED } from "@caucus/node";
-import { rightsOf } from "@caucus/node/internal";
 import type { CallEnd } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
 import { SLOW_REQUEST_MS } from "../internal-defaults.ts";
@@ -67,7 +66,7 @@ export class RequestLog {
     const stages = Object.entries(this.#stages(context, totalMs));
     const otherMs = stages.reduce((leftMs, [, stageMs]) => leftMs - stageMs, totalMs);
     const times = [["totalMs", totalMs] as const, ...stages, ["otherMs", otherMs] as const];
-    const user = rightsOf(context.call?.caller).permissions?.user;
+    const user = context.call?.caller?.permissions?.user;
     return {
       route: `${method} ${route}`,
       status,

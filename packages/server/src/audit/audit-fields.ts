@@ -1,7 +1,7 @@
 /** What an audit line says about a request. H140: never a value, a header or the URL. */
 import { withoutSecrets } from "@caucus/base";
 import { type RequiredPermission, simplify } from "@caucus/node";
-import { rightsOf, standingOf } from "@caucus/node/internal";
+import { standingOf } from "@caucus/node/internal";
 import type { AuditEvent } from "@caucus/security";
 import type { Call } from "../limits/call.ts";
 
@@ -13,10 +13,11 @@ export function eventOf(
   { arrival, caller, peer }: Call,
   outcome: AuditEvent["outcome"],
 ): AuditEvent {
-  const rights = rightsOf(caller);
   // Refusals without a principal have a limit of their own, so that strangers hide none of a user.
   const known =
-    outcome === "denied" && standingOf(rights) !== "user" ? undefined : rights.permissions;
+    caller && (outcome !== "denied" || standingOf(caller) === "user")
+      ? caller.permissions
+      : undefined;
   const { action, ...ids } = arrival.describe();
   const principal = known && { user: known.user, token_id: known.token?.name };
   return { action, outcome, principal, ...peer, ...ids };

@@ -1,6 +1,5 @@
 import { CaucusError } from "@caucus/base";
 import { type CheckedCaller, GRAVE_RIGHTS, type KeyUse } from "@caucus/node";
-import { rightsOf } from "@caucus/node/internal";
 import type { AuditEvent, AuditLevel, AuditLog } from "@caucus/security";
 import type { Access, Call } from "../limits/call.ts";
 import { eventOf, keyText, resourcesOf, withoutPasswords } from "./audit-fields.ts";
@@ -68,14 +67,14 @@ export class Auditor {
   }
 
   refused(call: Call, { code, reason }: CaucusError, failure: string | undefined): void {
-    const checked = rightsOf(call.caller);
+    const { caller } = call;
     // The id of a token that is revoked, or that somebody tries to guess.
-    const shown = checked.permissions === undefined ? checked.principal : undefined;
+    const shown = caller?.permissions === undefined ? caller?.principal : undefined;
     this.record("admin", call, "denied", {
       code,
       reason: failure ?? reason,
       claimed_token_id: shown?.kind === "token" ? shown.id : undefined,
-      ...resourcesOf(checked.demands ?? [], REFUSED_RESOURCES_MAX),
+      ...resourcesOf(caller?.demands ?? [], REFUSED_RESOURCES_MAX),
     });
   }
 

@@ -1,5 +1,4 @@
 import { type CaucusError, printable, putNewest } from "@caucus/base";
-import { rightsOf } from "@caucus/node/internal";
 import { JWT_REFUSALS } from "@caucus/security";
 import type { Auditor } from "../audit/auditor.ts";
 import type { Access, Call } from "../limits/call.ts";
@@ -73,8 +72,8 @@ export class AccessRefusals {
     failure: string | undefined,
   ): void {
     // Every client of etcd with a password meets this, and signs in again.
-    if (failure === "credential_expired" && rightsOf(caller).principal === undefined) return;
-    const { acl, roles = [], user } = rightsOf(caller).permissions ?? {};
+    if (failure === "credential_expired" && caller?.principal === undefined) return;
+    const { acl, roles = [], user } = caller?.permissions ?? {};
     const ofRoles =
       roles.length === 0 ? "it has no role" : `no role allows it: ${roles.join(", ")}`;
     const lack = acl === undefined ? ofRoles : "no policy of its Consul token allows it";

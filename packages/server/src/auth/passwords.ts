@@ -34,8 +34,6 @@ export interface SignInRequest {
   readonly name: string;
   readonly password: string;
   readonly ttlMs: number;
-  /** False once nobody waits for the answer. */
-  isWanted?(): boolean;
   /** @internal */
   readonly context?: { check(): void };
 }
@@ -116,9 +114,8 @@ export class Passwords {
   }
 
   /** Returns the id of the password. The limits are asked again: many guesses can wait at once. */
-  async #check(call: Call, { context, isWanted, name, password }: SignInRequest): Promise<string> {
+  async #check(call: Call, { context, name, password }: SignInRequest): Promise<string> {
     context?.check();
-    if (isWanted?.() === false) throw new CaucusError("aborted", "the client has gone");
     this.#countFailures(call, name, 0);
     const user = this.#userOf(name);
     const stored = user?.isDisabled === false ? user.password : undefined;

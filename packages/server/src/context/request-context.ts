@@ -1,13 +1,9 @@
 import type { Socket } from "node:net";
 import { CaucusError } from "@caucus/base";
+import { INVALID_CREDENTIAL } from "@caucus/kv";
+import type { Caller } from "@caucus/node";
 import { REFUSED_WITHOUT_RAFT, type RequiredPermission, uncheckedCaller } from "@caucus/node";
-import {
-  type MemberCaller,
-  memberApiOf,
-  type RequestContext as NodeRequest,
-  rightsOf,
-  type Standing,
-} from "@caucus/node/internal";
+import type { RequestContext as NodeRequest, Standing } from "@caucus/node/internal";
 import type { Call } from "../limits/call.ts";
 import { drainOf } from "../limits/certificate-drain.ts";
 import { addressCaller, clientNetwork } from "../limits/client-network.ts";
@@ -28,8 +24,12 @@ export function isDismissal(error: CaucusError): boolean {
   return error === STOPPING || error === EXPIRING;
 }
 
-/** It refuses everything, because a copy of a caller has no permissions. */
-const NOBODY = { ...uncheckedCaller(memberApiOf(REFUSED_WITHOUT_RAFT)) } as MemberCaller;
+/** The caller of a request that has not been authenticated. */
+const NOBODY: Caller = {
+  ...uncheckedCaller(REFUSED_WITHOUT_RAFT),
+  denial: () => INVALID_CREDENTIAL,
+  hasAtOnce: () => false,
+};
 
 /** What the requests of HTTP, of the relays or of the etcd port share. */
 export interface Entrance {
@@ -81,7 +81,7 @@ export class RequestContext implements NodeRequest {
   /** `traffic`: its client has left, and it is counted only in `caucus top`. */
   recorded: "nothing" | "traffic" | "all" = "nothing";
   /** These three are known once the request is admitted. A public route has no caller, and no call. */
-  caller: MemberCaller = NOBODY;
+  caller: Caller = NOBODY;
   standing: Standing = "user";
   call: Call | undefined;
   turnMs = 0;
@@ -121,8 +121,7 @@ export class RequestContext implements NodeRequest {
   get callerName(): string {
     const { client, connection } = this;
     const call = this.standing === "user" ? this.call : undefined;
-    const known =
-      (call && rightsOf(call.caller).permissions?.user) ?? addressCallers.get(connection);
+    const known = call?.caller?.permissions?.user ?? addressCallers.get(connection);
     if (known !== undefined) return known;
     const name = addressCaller(client);
     addressCallers.set(connection, name);

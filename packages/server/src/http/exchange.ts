@@ -4,7 +4,7 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
-import type { MemberCaller } from "@caucus/node/internal";
+import type { Caller } from "@caucus/node";
 import type { RequestContext } from "../context/request-context.ts";
 import type { Channel } from "../memory/read-progress.ts";
 
@@ -20,7 +20,7 @@ export interface RouteRequest {
   readonly routeOptions: { readonly url: string | undefined; readonly bodyLimit: number };
   readonly ws?: boolean;
   readonly context: RequestContext;
-  readonly caller: MemberCaller;
+  readonly caller: Caller;
   /** Set for a read: waits until `held` has its memory, and runs the handler again. */
   readonly repeat: ((held: Promise<void>) => Promise<void>) | undefined;
 }

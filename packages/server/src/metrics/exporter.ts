@@ -1,7 +1,6 @@
 import { assert, type RoomCounts } from "@caucus/base";
 import { MEMORY } from "@caucus/base/internal";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
-import { memberApiOf } from "@caucus/node/internal";
 import { Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
 import type { Budgets } from "../memory/budgets.ts";
@@ -60,7 +59,7 @@ export class Exporter {
       this.series("caucus").gauge(
         "throttled_callers",
         "Callers that an operator has throttled.",
-        () => memberApiOf(service).throttles().length,
+        () => service.throttles().length,
       );
     }
     if (metrics !== undefined) {

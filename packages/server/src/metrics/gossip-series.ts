@@ -47,7 +47,7 @@ export function declareGossipSeries(registry: Registry, gossip: GossipService): 
   series.gauge(
     "table_usage_ratio",
     "Share of the table of nodes that live nodes and former members take, from 0 to 1.",
-    () => gossip.tableUsage?.() ?? 0,
+    () => gossip.tableUsage() ?? 0,
   );
   for (const [name, help, field] of COUNTERS)
     series.counter(name, help, () => gossip.stats()[field]);

@@ -102,6 +102,6 @@ export function declareKvCounts(registry: Registry, metrics: NodeMetrics): void 
     "usage_ratio",
     "How full each replicated table is, from 0 to 1.",
     "table",
-    () => metrics.tableRatios?.() ?? [],
+    () => metrics.tableRatios() ?? [],
   );
 }

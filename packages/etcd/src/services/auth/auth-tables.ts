@@ -3,7 +3,6 @@ import { compareTexts } from "@caucus/base";
 import { type Permissions, type RecordIn, type RoleRecord, USER_PREFIXES } from "@caucus/kv";
 import { AUTH_RECORDS_MAX, readRole } from "@caucus/kv/internal";
 import { type AccessControl, toHave } from "@caucus/node";
-import { rightsOf } from "@caucus/node/internal";
 import { type AuthChange, changeAuth } from "@caucus/server/internal";
 import type { Header } from "../../calls/member-view.ts";
 import type { CallContext, MethodOptions } from "../../calls/method.ts";
@@ -78,7 +77,7 @@ export class AuthTables {
   ): Promise<Header> {
     await this.#parts.server.service.history(options);
     await caller.require([]);
-    const { permissions } = rightsOf(caller);
+    const { permissions } = caller;
     if (permissions === undefined || !isOwn(permissions))
       await caller.require([toHave("auth:manage")]);
     return this.#parts.member.header();

@@ -114,7 +114,7 @@ export class Progress {
     if (revision < this.#floor() && round.heldBack === undefined) {
       // N355: the events of the others must not wait for a deletion.
       const watches = [...this.#parts.watches.values()];
-      this.#begin(watches.some(({ stream }) => stream?.watch.awaitsDeletion?.()) ? undefined : []);
+      this.#begin(watches.some(({ stream }) => stream?.watch.awaitsDeletion()) ? undefined : []);
       return;
     }
     for (let count = 0; count < round.answers; count++) this.#parts.answer(revision);

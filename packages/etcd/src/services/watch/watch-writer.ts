@@ -1,7 +1,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Semaphore } from "@caucus/base/internal";
 import type { RevisionMessage, WatchMessage } from "@caucus/node";
-import { rightsOf, standingOf } from "@caucus/node/internal";
+import { standingOf } from "@caucus/node/internal";
 import type { MemoryBudget, WatchStream } from "@caucus/server";
 import { Reservation } from "@caucus/server/internal";
 import type { Exchange } from "../../calls/exchange.ts";
@@ -66,7 +66,7 @@ export class WatchWriter {
     { caller, exchange }: CallContext,
     joining: Semaphore<OpenWatch>,
   ) {
-    this.#budget = parts.server.budgets.of[standingOf(rightsOf(caller))].events;
+    this.#budget = parts.server.budgets.of[standingOf(caller)].events;
     this.#parts = parts;
     this.#exchange = exchange;
     this.#joining = joining;

@@ -30,7 +30,7 @@ import {
   toHave,
   USER_PREFIXES,
 } from "@caucus/node";
-import { ETCD_USERS, rightsOf } from "@caucus/node/internal";
+import { ETCD_USERS } from "@caucus/node/internal";
 import { createToken } from "@caucus/security";
 import { changeAuth } from "@caucus/server/internal";
 import { invalid, plain, quote } from "@caucus/server/internal/http";
@@ -63,16 +63,15 @@ function registerQuestions(app: TypedApp): void {
     { access, kind: "auth", schema: whoamiSchema },
     async ({ caller }) => {
       const nobody = { user: null, roles: [], token_id: null, expires_at_ms: null, readable: null };
-      const rights = rightsOf(caller);
-      await rights.checkAnew?.([]);
-      const { permissions, principal } = rights;
+      await caller.checkAnew([]);
+      const { permissions, principal } = caller;
       if (permissions === undefined || principal === undefined) return nobody;
       const { roles, token, user } = permissions;
       return {
         user,
         roles,
         token_id: token?.name ?? null,
-        expires_at_ms: rights.acceptedUntilMs ?? (expiryOf(principal, permissions) || null),
+        expires_at_ms: caller.acceptedUntilMs ?? (expiryOf(principal, permissions) || null),
         readable: permissions.ranges.read.map(rangeBody),
       };
     },
@@ -80,10 +79,9 @@ function registerQuestions(app: TypedApp): void {
   const can = { access, kind: "auth", config: { relayed: "json" }, schema: canSchema } as const;
   app.post("/api/auth/can", can, async ({ body, caller }) => {
     const demands = [demandOf(body)];
-    const rights = rightsOf(caller);
-    if (rights.hasAtOnce(demands)) return { allowed: true, reason: null };
-    await rights.checkAnew?.([]);
-    const reason = rights.denial(demands)?.message ?? null;
+    if (caller.hasAtOnce(demands)) return { allowed: true, reason: null };
+    await caller.checkAnew([]);
+    const reason = caller.denial(demands)?.message ?? null;
     return { allowed: reason === null, reason };
   });
 }

@@ -1,5 +1,5 @@
 import { type ClusterEventBody, clusterEventSchema } from "@caucus/api";
-import type { GossipService, KvService, NodeInspection } from "@caucus/node";
+import type { GossipService, NodeApi, NodeInspection } from "@caucus/node";
 import { hasRaft } from "@caucus/server";
 import { clusterState } from "./cluster.ts";
 
@@ -13,10 +13,7 @@ interface Schema {
 }
 
 /** The state sent to clients, as JSON. It has only the fields of {@link clusterEventSchema}. */
-export function eventState(
-  service: KvService | NodeInspection,
-  gossip: GossipService | undefined,
-): string {
+export function eventState(service: NodeApi, gossip: GossipService | undefined): string {
   const state: State = {
     cluster: hasRaft(service) ? clusterState(service, service, gossip) : null,
     gossip: gossip === undefined ? null : gossipBody(gossip),
@@ -24,13 +21,9 @@ export function eventState(
   return JSON.stringify(withoutOthers(clusterEventSchema.properties.state, state));
 }
 
-/** Undefined if the service or the gossip offers no mark. The gossip need not be the service's own. */
-export function eventMark(
-  service: NodeInspection,
-  gossip: GossipService | undefined,
-): string | undefined {
-  const marks = [service.changeMark?.(), gossip === undefined ? "" : gossip.changeMark?.()];
-  return marks.includes(undefined) ? undefined : marks.join();
+/** The gossip need not be the service's own. */
+export function eventMark(service: NodeInspection, gossip: GossipService | undefined): string {
+  return `${service.changeMark()},${gossip?.changeMark()}`;
 }
 
 /** Returns a copy of `value` without the fields that `schema` does not have. */

@@ -1,5 +1,5 @@
 import { type FromSchema, reportsSchema } from "@caucus/api";
-import type { MemberApi } from "@caucus/node/internal";
+import type { ClusterAdministration } from "@caucus/node";
 import { plain } from "@caucus/server/internal/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
@@ -8,7 +8,7 @@ const SHARED_MS = 500;
 
 type ReportsBody = FromSchema<(typeof reportsSchema.response)[200]>;
 
-export function registerReportRoute(app: TypedApp, member: MemberApi): void {
+export function registerReportRoute(app: TypedApp, member: ClusterAdministration): void {
   let shared: { readonly body: Promise<ReportsBody>; untilMs: number } | undefined;
   app.get("/api/cluster/reports", plain("cluster:view", reportsSchema), () => {
     if (shared !== undefined && performance.now() < shared.untilMs) return shared.body;
@@ -21,7 +21,7 @@ export function registerReportRoute(app: TypedApp, member: MemberApi): void {
   });
 }
 
-async function reportsOf(member: MemberApi): Promise<ReportsBody> {
+async function reportsOf(member: ClusterAdministration): Promise<ReportsBody> {
   const members = (await member.survey()).map(({ answers, label: id, report }) => {
     if (report === undefined) return { id, answers, report: null };
     const { commits, disk, reads, revision, syncs, warnings } = report;

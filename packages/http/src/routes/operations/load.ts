@@ -24,11 +24,11 @@ import type { TypedApp } from "../../schemas/schema-types.ts";
 const ROWS_DEFAULT = 20;
 const access = "cluster:operate";
 
-export function registerLoadRoutes(app: TypedApp, { anybody, member }: Server): void {
+export function registerLoadRoutes(app: TypedApp, { anybody, service }: Server): void {
   app.get("/api/top", plain(access, topSchema), async ({ caller, query }) => {
     const { depth = "2", sort = "calls" } = query;
     const limit = Number(query.limit ?? ROWS_DEFAULT);
-    const surveys = await member.surveyTraffic({ depth: Number(depth), sort });
+    const surveys = await service.surveyTraffic({ depth: Number(depth), sort });
     const reports = surveys.flatMap(({ report }) => report?.traffic ?? []);
     const callers = mergeRows(
       reports.flatMap((each) => each.callers),
@@ -64,7 +64,7 @@ export function registerLoadRoutes(app: TypedApp, { anybody, member }: Server): 
     return { total: usageBody(total), prefixes: prefixes.map(usageBody) };
   });
   const list = (): FromSchema<(typeof listThrottlesSchema.response)[200]> => ({
-    throttles: member.throttles().map((each) => ({
+    throttles: service.throttles().map((each) => ({
       caller: each.caller,
       calls_per_second: each.callsPerSecond,
     })),

@@ -8,7 +8,7 @@ import {
   registryPresenceSchema,
 } from "@caucus/api";
 import { toHave } from "@caucus/node";
-import { AGENT_TOKEN_HEADER, may, rightsOf } from "@caucus/node/internal";
+import { AGENT_TOKEN_HEADER, may } from "@caucus/node/internal";
 import { FEED_PAGE, type RegistryCommand } from "@caucus/registry";
 import { probingNodeOf } from "@caucus/registry/internal";
 import { Call } from "@caucus/server";
@@ -113,7 +113,7 @@ async function judgeRemoteChecks(
   { config, server }: RouteContext,
 ): Promise<void> {
   const node = probingNodeOf(command);
-  if (node === undefined || rightsOf(request.caller).principal?.kind !== "acl") return;
+  if (node === undefined || request.caller.principal?.kind !== "acl") return;
   const bearer = String(request.headers[AGENT_TOKEN_HEADER] ?? "");
   const ofAgent = new Call({ ...callOf(request).arrival, bearer });
   if ((await server.hasRight(ofAgent, "registry:node")) || isOlderAgent(config, node)) return;

@@ -1,6 +1,5 @@
 import { watchServicesSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { rightsOf } from "@caucus/node/internal";
 import { isDismissal } from "@caucus/server/internal";
 import { OF_REGISTRY } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
@@ -39,7 +38,7 @@ export function registerServiceWatch(app: TypedApp, { config, server }: RouteCon
       if (open.size >= WATCHES_MAX) {
         throw CaucusError.overloaded(`${WATCHES_MAX} watches of services are open`);
       }
-      const release = rightsOf(caller).countStream?.();
+      const release = caller.countStream();
       const wanted = { names, instances, isCompact: compact === "true" };
       const watch = new ServiceWatch(reading, wanted, reply.raw, context.reservation("events"));
       beginStream(reply);

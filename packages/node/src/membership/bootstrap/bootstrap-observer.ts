@@ -75,7 +75,7 @@ export class BootstrapObserver {
   /** A seed that gossip does not reach may have named its cluster over gRPC. */
   #seedCluster(asked: readonly AskedPeer[]): SeedCluster | undefined {
     const gossip = this.#parts.gossip();
-    const shown = gossip?.seedCluster?.();
+    const shown = gossip?.seedCluster();
     if (shown?.kind !== "unknown") return shown;
     const seeds = asked.filter(({ address }) => gossip?.seeds().includes(address));
     const [cluster] = seeds.flatMap(({ identity }) => identity?.cluster ?? []);

@@ -67,7 +67,11 @@ async function lookAround(
       },
     }),
     options: { join: [], bootstrap: false, bootstrapExpect: undefined, gossipLookMs: LOOK_MS },
-    gossip: () => ({ members: () => neighbours.map(shownAs), seeds: () => [] }),
+    gossip: () => ({
+      members: () => neighbours.map(shownAs),
+      seeds: () => [],
+      seedCluster: () => ({ kind: "open", cluster: undefined }),
+    }),
     promises: new BootstrapPromises({ identity, self, logger: silentLogger, adopted: () => {} }),
     joiner: joiner as Joiner,
     rng: { next: () => 0 },

@@ -1,13 +1,10 @@
 /** What clients can read of Consul's sessions and transactions. Their changes are ordinary writes. */
 import type { ConsulSession, ConsulTxn, ConsulTxnResult } from "@caucus/kv/internal";
-import type { ReadOptions, WriteOptions } from "../kv-service.ts";
+import type { ReadOptions } from "./kv-service.ts";
 
 export interface ConsulReads {
   /** For a transaction in which every operation only reads. */
-  transact(
-    command: ConsulTxn,
-    options: ReadOptions & Pick<WriteOptions, "room">,
-  ): Promise<ConsulTxnResult>;
+  transact(command: ConsulTxn, options: ReadOptions): Promise<ConsulTxnResult>;
   /** One page, by node and then by id. A client gets its own sessions, or all with `leases:manage`. */
   sessions(query: ConsulSessionQuery, options: ReadOptions): Promise<ConsulSessionListing>;
   /**
