@@ -1,7 +1,7 @@
 /** Agents of the service registry within this process. They reach real members as real agents do. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { silentLogger } from "@caucus/base";
-import { RegistryLink } from "@caucus/http/registry-link";
+import { createAgent, RegistryLink } from "@caucus/agent/internal";
 import type { GossipedNode } from "@caucus/node";
 import {
   type FeedPosition,
@@ -39,11 +39,17 @@ export function linkTo({ cluster, nodes }: Members): RegistryLink {
       ...{ rpcAddress: undefined, yieldsTo: undefined },
     }),
   );
-  return new RegistryLink(
+  const agent = createAgent(
     { members: () => shown, seedCluster: () => ({ kind: "open", cluster: undefined }) },
     undefined,
-    () => undefined,
   );
+  const link = new RegistryLink(agent, () => undefined);
+  const closeLink = link.close.bind(link);
+  link.close = (): void => {
+    closeLink();
+    agent.pool.close();
+  };
+  return link;
 }
 
 /** The number is unique in the cluster. It has two tags, two pairs of meta and an HTTP check. */

@@ -12,7 +12,6 @@ export { crc32 } from "./checksum.ts";
 export type { Clock } from "./clock.ts";
 export type { Occupant, RoomCounts, RoomOptions } from "./connection-room.ts";
 export { ConnectionRoom } from "./connection-room.ts";
-export { withDeprecated } from "./deprecated-fields.ts";
 export type { ErrorReason } from "./error-reason.ts";
 export { ERROR_REASONS, isErrorReason } from "./error-reason.ts";
 export { HostCache } from "./host-cache.ts";

@@ -18,7 +18,6 @@ export type { SocketAddress } from "./core/socket-address.ts";
 export { formatSocketAddress, parseSocketAddress } from "./core/socket-address.ts";
 export type { ClusterStateSnapshot, IdSnapshot, NodeStateSnapshot } from "./core/state-snapshot.ts";
 export { stringifySnapshot } from "./core/state-snapshot.ts";
-export { resolveChitchatConfig, type StateSnapshot } from "./deprecated.ts";
 export type { MembershipEvent } from "./driver/chitchat.ts";
 export { Chitchat, createChitchat } from "./driver/chitchat.ts";
 export type { ChitchatOptions } from "./driver/chitchat-options.ts";

@@ -15,7 +15,6 @@ export type { Delta, KeyStatus, KeyValueUpdate, NodeDelta } from "./core/delta.t
 export type { Digest, GossipMessage, NodeDigest } from "./core/message.ts";
 export type { SocketAddress } from "./core/socket-address.ts";
 export { formatSocketAddress, parseSocketAddress } from "./core/socket-address.ts";
-export type { Message } from "./deprecated.ts";
 export { decodeSealHeader } from "./wire/seal-codec.ts";
 
 /** Like all decoders here, throws only DecodeError, and ignores any bytes after the value. */

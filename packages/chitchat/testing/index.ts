@@ -4,7 +4,6 @@ export type { FuzzOptions, FuzzResult } from "./datagram-fuzz.ts";
 export { fuzzDatagrams } from "./datagram-fuzz.ts";
 export type { NetworkFaults } from "./datagram-network.ts";
 export { DatagramNetwork } from "./datagram-network.ts";
-export { MemoryNetwork } from "./deprecated.ts";
 export { exchange } from "./exchange.ts";
 export { VirtualCluster } from "./virtual-cluster.ts";
 export { VirtualTime } from "./virtual-time.ts";

@@ -7,7 +7,6 @@ export type {
 } from "@caucus/api";
 export { installed } from "@caucus/base/testing/internal";
 export { type CaucusProcess, type ProcessEnd, startProgram } from "./caucus-process.ts";
-export { type ClusterView, type FoundRecord, freePorts } from "./deprecated.ts";
 export { KeptAliveClient } from "./kept-alive.ts";
 export { FAULTY_MACHINES, setFaults } from "./machine-faults.ts";
 export {

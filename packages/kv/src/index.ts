@@ -68,7 +68,7 @@ export {
   readRetention,
 } from "./core/history/retention.ts";
 export { getRecord } from "./core/keys/key-records.ts";
-export type { KeyPage, ListQuery, NodeAddress } from "./core/keys/query.ts";
+export { type KeyPage, type ListQuery, listRecords, type NodeAddress } from "./core/keys/query.ts";
 export {
   currentRevision,
   LIST_BYTES_MAX,
@@ -116,21 +116,6 @@ export {
 } from "./core/state-meta.ts";
 export { hasDuplicateKey } from "./core/txn/duplicate-keys.ts";
 export { isReadOnly, readInSteps, readTransaction } from "./core/txn/execute-txn.ts";
-export {
-  ADDRESS_BYTES_MAX,
-  type Counters,
-  type Demand,
-  decodeEnvelope,
-  demandsOf,
-  listRecords,
-  needsRoom,
-  objectionToCommand,
-  readConfiguration,
-  type Transact,
-  type Transaction,
-  wrapCommand,
-  writeConfiguration,
-} from "./deprecated.ts";
 export type {
   AuthRecord,
   AuthTable,
@@ -250,7 +235,7 @@ export type {
   Txn,
 } from "./model/txn.ts";
 export { guardedBy, TRANSACT_DEPTH_MAX } from "./model/txn.ts";
-export { isEnvelope, openEnvelope } from "./wire/envelope-codec.ts";
+export { isEnvelope, openEnvelope, wrapCommand } from "./wire/envelope-codec.ts";
 export { NewerFormatError } from "./wire/field-codec.ts";
 export { AS_MEMBER, encodePrincipal } from "./wire/principal-codec.ts";
 export { decodeRecord, encodeRecord } from "./wire/record-codec.ts";

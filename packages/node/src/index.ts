@@ -195,22 +195,6 @@ export type { Backups, OpenBackup } from "./backup/node-backups.ts";
 export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
 export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";
 export { restoreBackup } from "./backup/restore-backup.ts";
-export type {
-  CommandResult,
-  Demand,
-  GossipMember,
-  KeyPage,
-  Nominee,
-  StateSnapshot,
-  Transact,
-} from "./deprecated.ts";
-export {
-  GOSSIP_DEFAULTS,
-  NODE_DEFAULTS,
-  RAFT_DEFAULTS,
-  SERVICE_TYPES,
-  serviceKind,
-} from "./deprecated.ts";
 export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";
 export type { AgentOptions } from "./gossip/agent-service.ts";
 export { AGENT_NOTICE, createAgentService, REFUSED_WITHOUT_RAFT } from "./gossip/agent-service.ts";
@@ -224,3 +208,4 @@ export { PINNED_MS_MAX } from "./replica/pinned-snapshot.ts";
 export { OneAtATime } from "./runtime/one-at-a-time.ts";
 export type { WorkClass } from "./runtime/time-slices.ts";
 export { TimeSlices } from "./runtime/time-slices.ts";
+export { SERVICE_TYPES, serviceKind } from "./defaults.ts";

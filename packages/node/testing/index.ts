@@ -15,5 +15,4 @@ export { HANGING_DISK_MS } from "../src/replica/node-status.ts";
 export type { NodeRpc, NodeRpcOptions, NodeTransport } from "../src/runtime/node-rpc.ts";
 export type { GossipRuntime, Runtime } from "../src/runtime/runtime.ts";
 export { assertDamageIsFound } from "./backup-damage.ts";
-export type { GossipSurroundings, Surroundings } from "./deprecated.ts";
 export { MemoryKeyValues } from "./memory-key-values.ts";

@@ -27,9 +27,8 @@ export { leaveJoint, planChange } from "./core/membership/plan-change.ts";
 export type { Message, MessageKind, ReadContext } from "./core/message.ts";
 export type { Output, PersistBatch } from "./core/output.ts";
 export { Raft } from "./core/raft.ts";
-export type { RaftConfig, RaftOptions } from "./core/raft-config.ts";
+export { RAFT_DEFAULTS, type RaftConfig, type RaftOptions, resolveRaftConfig } from "./core/raft-config.ts";
 export type { PeerProgress, RaftView } from "./core/raft-view.ts";
-export { RAFT_DEFAULTS, resolveRaftConfig } from "./deprecated.ts";
 export type { EntryStages } from "./driver/batch-timer.ts";
 export type {
   DriverObserver,

@@ -19,8 +19,6 @@ export type {
   NodeCalls,
   PromiseReply,
 } from "./calls/node-calls.ts";
-export type { AdminMethod, ClusterCalls, ClusterHandler } from "./deprecated.ts";
-export { createRpcServer, GrpcClusterCalls } from "./deprecated.ts";
 export { grpcStatusOf } from "./grpc/grpc-status.ts";
 export type { LocalPeer } from "./grpc/protocol.ts";
 export { PEER_PROTOCOL } from "./grpc/protocol.ts";
@@ -34,4 +32,4 @@ export type { ReceiptBookOptions } from "./receipts/receipt-book.ts";
 export { ReceiptBook } from "./receipts/receipt-book.ts";
 export type { RpcConfig, RpcOptions } from "./rpc-config.ts";
 export { RPC_DEFAULTS, resolveRpcConfig } from "./rpc-config.ts";
-export type { RpcServer, RpcServerOptions } from "./rpc-server.ts";
+export { createRpcServer, type RpcServer, type RpcServerOptions } from "./rpc-server.ts";

@@ -1,11 +1,3 @@
-export {
-  MemoryNetwork,
-  RecordingHandler,
-  RecordingReceiver,
-  type StartPair,
-  type TransportPair,
-  testPeerTransport,
-} from "./deprecated.ts";
 export type { JunkCallerOptions } from "./junk-caller.ts";
 export { JunkCaller } from "./junk-caller.ts";
 export type { CallPair, StartCallPair } from "./node-calls-conformance.ts";

@@ -5,7 +5,6 @@ export { engineOf } from "./database/engines.ts";
 export { examineStorage, identityIn } from "./database/examine-storage.ts";
 export type { StorageOptions, TableFilesLimit } from "./database/open-storage.ts";
 export { openStorage } from "./database/open-storage.ts";
-export { discardData, type Identity, ROCKSDB_PLATFORMS } from "./deprecated.ts";
 export type { Fence, FenceCheck, LogPosition, RecoveredLog } from "./fence/fence.ts";
 export { checkFence, decodeFence, encodeFence, lowerFence, newFence } from "./fence/fence.ts";
 export type { FenceWrite } from "./fence/fence-slots.ts";

@@ -158,10 +158,6 @@ describe("a limit of open files", () => {
           "has 2 table files, which must all be kept open, but a test allows only 1",
         ),
       );
-      await assert.rejects(
-        openStorage({ ...options, openFilesMax: 0 }),
-        withCode("conflict", "openFilesMax allows only 0"),
-      );
       const opened = await openStorage({ ...options, tableFiles: { max: 2, by: "a test" } });
       assert.equal(opened.identity.current.startCounter, 2);
       await opened.close();

@@ -27,7 +27,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ],
   [
     "http",
-    "index.ts registry-link.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts relay auth connections forward-routes.ts forwarded-memory.ts websockets hooks errors options.ts defaults.ts schemas",
+    "index.ts server.ts request-path.ts dialects routes route-context.ts relay auth connections forward-routes.ts forwarded-memory.ts websockets hooks errors options.ts defaults.ts schemas",
   ],
   ["cli", "commands launch"],
   ["migrate", "etcd consul formats"],

@@ -13,17 +13,11 @@ export interface GossipedNode {
   /** Name, generation and gossip address. */
   readonly id: IdSnapshot;
   readonly isSelf: boolean;
-  /** @deprecated Use `isSelf`. */
-  readonly self?: boolean;
   readonly state: GossipState;
   /** Whether `state` is `live`. */
   readonly isLive: boolean;
   /** Set if it counts as live, but has missed several rounds. */
   readonly isOverdue?: boolean;
-  /** @deprecated Use `isLive`. */
-  readonly live?: boolean;
-  /** @deprecated Use `state`. */
-  readonly left?: boolean;
   /** The service that the node advertises; undefined if none, as is usual for other programs. */
   readonly service: ServiceInfo | undefined;
   readonly apiAddress: string | undefined;

@@ -253,8 +253,6 @@ export interface PeerStatus {
   readonly isStandby?: boolean;
   /** @internal The member has all that the leader's log had so long ago. Only the leader knows. */
   readonly lagMs?: number | undefined;
-  /** @deprecated Use `isSelf`. */
-  readonly self?: boolean;
   /** Only the leader knows this field, `matchIndex`, `lastContactMs` and `unconfirmedMs`. */
   readonly progress: "probe" | "replicate" | "snapshot" | undefined;
   readonly matchIndex: LogIndex | undefined;
@@ -319,8 +317,6 @@ export interface AgentStatus {
 
 export interface Readiness {
   readonly isReady: boolean;
-  /** @deprecated Use `isReady`. */
-  readonly ready?: boolean;
   /**
    * Why the node is not ready, in sentences. Also includes warnings that do not affect readiness,
    * such as that the node only gossips.

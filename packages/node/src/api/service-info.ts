@@ -11,8 +11,6 @@ export interface ServiceKind {
   /** The name in gossip and in the responses of `service-registry`. */
   readonly name: string;
   readonly isSharded: boolean;
-  /** @deprecated Use `isSharded`. */
-  readonly sharded?: boolean;
   readonly description: string;
 }
 
@@ -112,10 +110,7 @@ function kind(
   isSharded: boolean,
   description: string,
 ): ServiceKind {
-  return withDeprecated<ServiceKind>(
-    { type, name, isSharded, description },
-    { sharded: isSharded },
-  );
+  return { type, name, isSharded, description };
 }
 
 function invalid(message: string): CaucusError {

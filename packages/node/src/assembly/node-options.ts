@@ -23,7 +23,6 @@ import {
 import type { NodeSecurity } from "@caucus/security";
 import type { EngineChoice, TableFilesLimit } from "@caucus/storage";
 import { NODE_OPTIONS, type NodeLimits, RAFT_DRIVER_OPTIONS } from "../defaults.ts";
-import type { DeprecatedNodeOptions } from "../deprecated.ts";
 import type { GossipOptions } from "../gossip/start-gossip.ts";
 import {
   AUTOPILOT_OPTIONS,
@@ -35,7 +34,7 @@ import {
 const RESERVE_BYTES_MIN = 8 * 1024 * 1024;
 
 /** Options of one node. Addresses are `host:port`, already resolved and checked. */
-export interface NodeOptions extends Partially<NodeLimits>, DeprecatedNodeOptions {
+export interface NodeOptions extends Partially<NodeLimits> {
   /** The number given as `--id`: a positive safe integer, unique in the cluster. */
   readonly label: number;
   /**
@@ -108,8 +107,6 @@ export interface NodeConfig extends NodeLimits {
   readonly dataDirectory: string | undefined;
   readonly storage: EngineChoice | "memory";
   readonly tableFiles: TableFilesLimit | undefined;
-  /** @deprecated Use `tableFiles`. */
-  readonly openFilesMax?: number | undefined;
   readonly join: readonly string[];
   readonly bootstrap: boolean;
   readonly bootstrapExpect: number | undefined;
@@ -156,15 +153,9 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
   if (diskReserveBytes > 0 && diskReserveBytes < RESERVE_BYTES_MIN) {
     problems.add("diskReserveBytes", diskReserveBytes, `0, or at least ${RESERVE_BYTES_MIN}`);
   }
-  const autopilot = problems.numbers(AUTOPILOT_OPTIONS, {
-    ...pickDeclared(AUTOPILOT_OPTIONS, options),
-    ...options.autopilot,
-  });
+  const autopilot = problems.numbers(AUTOPILOT_OPTIONS, options.autopilot ?? {});
   const raft = resolveRaftConfig(options.raft ?? {}, problems);
-  const raftDriver = resolveRaftDriverConfig(
-    { ...pickDeclared(RAFT_DRIVER_OPTIONS, raft), ...options.raftDriver },
-    problems,
-  );
+  const raftDriver = resolveRaftDriverConfig(options.raftDriver ?? {}, problems  );
   problems.refuse();
   return {
     label,
@@ -174,7 +165,6 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     dataDirectory,
     storage: options.storage,
     tableFiles: options.tableFiles,
-    openFilesMax: options.openFilesMax,
     join: options.join ?? [],
     bootstrap,
     bootstrapExpect,

@@ -47,9 +47,9 @@ async function openConfigured(
     diskReserveBytes: reserveBytes,
     storage: engine,
   } = config;
-  const { label, openFilesMax, tableFiles } = config;
+  const { label, tableFiles } = config;
   if (engine === "memory") return openMemoryStorage({ label });
-  const limits = { openFilesMax, reserveBytes, tableFiles };
+  const limits = { reserveBytes, tableFiles };
   return await openStorage({ ...limits, directory, engine, label, onPoisoned });
 }
 

@@ -103,7 +103,7 @@ export class ChitchatGossip implements GossipService {
       .nodeStates()
       .filter(({ id }) => isSelf(id) || !isEarlierLife(id, own));
     return presentLives(states, isLive).map((state) =>
-      withDeprecatedFlags({
+      ({
         id: idOf(state),
         isSelf: isSelf(state.id),
         isLive: isLive(state.id),
@@ -276,12 +276,4 @@ function refuseReserved(key: string): void {
     `key ${JSON.stringify(key.slice(0, 60))} is reserved for the node itself: keys must not ` +
       `begin with ${RESERVED_PREFIX}, and ${SERVICE_KEY} is changed by /update_service`,
   );
-}
-
-function withDeprecatedFlags(node: GossipedNode): GossipedNode {
-  return withDeprecated(node, {
-    self: node.isSelf,
-    live: node.isLive,
-    left: node.state === "left",
-  });
 }

@@ -46,8 +46,6 @@ export interface GossipOptions extends ChitchatRuleOptions {
   readonly sealMode?: GossipSealMode | undefined;
   /** Default: none. */
   readonly logger?: Logger | undefined;
-  /** @deprecated Use `gossipIntervalMs`. */
-  readonly intervalMs?: number | undefined;
 }
 
 export interface RunningGossip {
@@ -79,7 +77,6 @@ export async function startGossip(
     logger = silentLogger,
     security,
     sealMode = "auto",
-    intervalMs,
     etcdAddress,
     ...more
   } = options;
@@ -92,7 +89,6 @@ export async function startGossip(
   const hasSeeds = (more.seeds ?? []).length > 0;
   const chitchat = await createChitchat({
     clusterId: GOSSIP_CLUSTER,
-    gossipIntervalMs: intervalMs,
     ...more,
     forgottenNodesMax: more.forgottenNodesMax ?? FORGOTTEN_NODES_MAX,
     retention: RETENTION_POLICY,

@@ -160,9 +160,6 @@ export class LeaseKeeper {
     this.#end(reign);
   }
 
-  /** @deprecated Does nothing: the keeper finds the ends of leases in the log. */
-  proposed(_entry: Uint8Array, _lastIndex: () => LogIndex): void {}
-
   /** Call this with all changes of the state, after they have been written. */
   written(changes: Iterable<StateChange>): void {
     const reign = this.#reign;

@@ -99,8 +99,7 @@ export function nodeStatus(view: StatusView): NodeStatus {
 export function nodeReadiness(view: StatusView): Readiness {
   const reasons = reasonsOf(view);
   const isReady = reasons.length === 0;
-  const readiness: Readiness = { isReady, reasons: [...reasons, ...view.warnings] };
-  return withDeprecated(readiness, { ready: isReady });
+  return { isReady, reasons: [...reasons, ...view.warnings] };
 }
 
 function reasonsOf(view: StatusView): string[] {
@@ -172,7 +171,7 @@ function peersOf(raft: RaftStatus, { reader, self }: StatusView): readonly PeerS
   const [levels, placements] = [readLevelReports(reader), readPlacements(reader)];
   return raft.configuration.members.map((member) => {
     const progress = raft.peers.find((peer) => peer.key === member.key);
-    const peer: PeerStatus = {
+    return {
       member,
       role: isVoter(raft.configuration, member.key) ? "voter" : "learner",
       isSelf: member.key === self.key,
@@ -184,6 +183,5 @@ function peersOf(raft: RaftStatus, { reader, self }: StatusView): readonly PeerS
       lagMs: progress?.lagMs,
       ...placements.get(member.key),
     };
-    return withDeprecated(peer, { self: peer.isSelf });
   });
 }

@@ -119,11 +119,6 @@ export class TimeSlices {
     return waiting;
   }
 
-  /** @deprecated Always 0: only a server refuses requests, when it admits them. */
-  get refused(): number {
-    return 0;
-  }
-
   /** @internal For how long one piece of long work or of events should run now, in ms. */
   get bulkMs(): number {
     return this.#bulkMs;

@@ -19,7 +19,6 @@ import type { RaftView } from "../core/raft-view.ts";
 import type { ReadStall } from "../core/reads/read-stall.ts";
 import type { Appended } from "../core/requests.ts";
 import type { FullDisks } from "../core/roles/full-disks.ts";
-import { currentParts, type OldDriverParts } from "../deprecated.ts";
 import { BatchTimer, type EntryStages } from "./batch-timer.ts";
 import type { RaftDriverParts } from "./driver-config.ts";
 import { DriverLog, lostCommits } from "./driver-log.ts";
@@ -80,8 +79,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   #isStopped: boolean = false;
   #poisoned: Error | undefined;
 
-  constructor(given: RaftDriverParts<Result> | OldDriverParts<Result>) {
-    const parts = currentParts(given);
+  constructor(parts: RaftDriverParts<Result>) {
     const { driverConfig, logStore, raftConfig, stateMachine } = parts;
     const logState = parts.logState ?? logStore.opened;
     this.#parts = parts;
@@ -160,11 +158,6 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     if (this.#isStopped) return;
     this.#endRest();
     this.#raft.campaignNow();
-  }
-
-  /** @deprecated Use `campaignNow`. */
-  campaignSoon(): void {
-    this.campaignNow();
   }
 
   /** Says which disks are full. It holds until the next call. */

@@ -21,12 +21,8 @@ export interface RaftStatus {
   readonly configuration: Configuration;
   readonly configurationIndex: LogIndex;
   readonly isConfigurationCommitted: boolean;
-  /** @deprecated Use `isConfigurationCommitted`. */
-  readonly configurationCommitted?: boolean;
   readonly hasCommittedInTerm: boolean;
   readonly isTransferring: boolean;
-  /** @deprecated Use `isTransferring`. */
-  readonly transferring?: boolean;
   /** How long the local disk has been busy with its oldest write; 0 if it is idle. */
   readonly diskWaitMs: number;
   /** Empty unless this node leads. */
@@ -45,9 +41,7 @@ type KnownToDriver =
   | "poisoned";
 
 export function statusOf(view: RaftView, own: Pick<RaftStatus, KnownToDriver>): RaftStatus {
-  const configurationCommitted = view.configuration.index <= view.commitIndex;
-  const transferring = view.transferTarget !== undefined;
-  const status: RaftStatus = {
+  return {
     role: view.role,
     term: view.term,
     vote: view.vote,
@@ -58,13 +52,12 @@ export function statusOf(view: RaftView, own: Pick<RaftStatus, KnownToDriver>): 
     compactedTerm: view.compactedTerm,
     configuration: view.configuration.configuration,
     configurationIndex: view.configuration.index,
-    isConfigurationCommitted: configurationCommitted,
+    isConfigurationCommitted: view.configuration.index <= view.commitIndex,
     hasCommittedInTerm: view.hasCommittedInTerm,
-    isTransferring: transferring,
+    isTransferring: view.transferTarget !== undefined,
     diskWaitMs: view.diskWaitMs,
     ...own,
   };
-  return withDeprecated(status, { configurationCommitted, transferring });
 }
 
 /** Counts what a driver has done since it was created, and what is waiting in it now. */

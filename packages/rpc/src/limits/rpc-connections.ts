@@ -74,9 +74,6 @@ export class RpcConnections {
     this.#strangers.leave(connection);
   }
 
-  /** @deprecated There is nothing to register, because gRPC reads the connection itself. */
-  serve(_connection: Connection, _served: Duplex): void {}
-
   isPeer(connection: Duplex): boolean {
     return this.#welcomed.has(connection) || identityOf(connection).kind === "member";
   }

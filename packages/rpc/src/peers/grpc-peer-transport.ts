@@ -62,7 +62,6 @@ export class GrpcPeerTransport implements PeerTransport {
     this.#stopFollowing = security?.onChange(() => {
       for (const link of this.#links.values()) link.authenticateAgain();
     });
-    registry.belongsTo(() => self);
     registry.observe((key, restarted) => this.#called(key, restarted));
   }
 

@@ -1,15 +1,10 @@
 import { assert, putNewest } from "@caucus/base";
 import type { Member, MemberKey } from "@caucus/raft";
 import { Reach } from "../grpc/reach.ts";
-import { ReceiptBook } from "./receipt-book.ts";
+import type { ReceiptBook } from "./receipt-book.ts";
 
 /** Limit on remembered keys. The oldest is dropped first. */
 const PEERS_MAX = 1_024;
-
-interface Owner {
-  readonly member: Member;
-  readonly startCounter: number;
-}
 
 interface PeerRecord {
   startCounter: number;
@@ -26,38 +21,17 @@ interface PeerRecord {
 export class PeerRegistry {
   /** Give it to the node's {@link NodeCalls} too, so that they know how far the peers are. */
   readonly reach: Reach = new Reach();
-  #receipts: ReceiptBook | undefined;
-  #owner: (() => Owner) | undefined;
+  readonly receipts: ReceiptBook;
   readonly #peers: Map<MemberKey, PeerRecord> = new Map();
   #companyMs: number;
   #members: ReadonlyMap<MemberKey, Member> = new Map();
   readonly #nowMs: () => number;
   #onCall: ((key: MemberKey, restarted: boolean) => void) | undefined;
 
-  /**
-   * Leaving out `receipts` is deprecated. They are then kept in memory only, so peers that outlive
-   * this process refuse the next one as an old copy.
-   */
-  constructor(receipts?: ReceiptBook | (() => number), nowMs?: () => number) {
-    const isClock = typeof receipts === "function";
-    this.#receipts = isClock ? undefined : receipts;
-    this.#nowMs = (isClock ? receipts : nowMs) ?? (() => performance.now());
-    this.#companyMs = this.#nowMs();
-  }
-
-  get receipts(): ReceiptBook {
-    if (this.#receipts === undefined) {
-      assert(this.#owner !== undefined, "the registry has a server or a transport");
-      const { member, startCounter } = this.#owner();
-      const unsaved = { table: {}, save: async () => {}, outdated: () => {} };
-      this.#receipts = new ReceiptBook({ self: member.key, startCounter, ...unsaved });
-    }
-    return this.#receipts;
-  }
-
-  /** Says whose receipts a registry keeps that was given none. */
-  belongsTo(owner: () => Owner): void {
-    this.#owner = owner;
+  constructor(receipts: ReceiptBook, nowMs: () => number = () => performance.now()) {
+    this.receipts = receipts;
+    this.#nowMs = nowMs;
+    this.#companyMs = nowMs();
   }
 
   /** Sets the members of the current configuration. */

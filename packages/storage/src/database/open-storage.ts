@@ -62,8 +62,6 @@ export interface StorageOptions {
   readonly reserveBytes?: number;
   /** Limit for the table files of the database. Default: no limit. */
   readonly tableFiles?: TableFilesLimit | undefined;
-  /** @deprecated Use `tableFiles`. */
-  readonly openFilesMax?: number | undefined;
 }
 
 type PlannedOptions = StorageOptions & { readonly plan: SpacePlan };
@@ -94,9 +92,9 @@ export async function openStorage(options: StorageOptions): Promise<OpenedStorag
 
 async function refuseTooManyFiles(
   { database, root }: DataDirectory,
-  { openFilesMax = Infinity, tableFiles }: StorageOptions,
+  { tableFiles: limit }: StorageOptions,
 ): Promise<void> {
-  const limit = tableFiles ?? { max: openFilesMax, by: "openFilesMax" };
+  if (limit === undefined) return;
   const names = await readdir(database).catch(() => []);
   const count = names.filter((name) => name.endsWith(".sst")).length;
   if (count <= limit.max) return;

@@ -1,1 +1,0 @@
-export { RegistryLink } from "./deprecated.ts";
