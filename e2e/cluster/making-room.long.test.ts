@@ -4,12 +4,11 @@ import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { describe, it, type TestContext } from "node:test";
 import { promisify } from "node:util";
-import { eventually } from "@caucus/base/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
 import { needs } from "@caucus/base/testing/internal";
 import { runCommand } from "@caucus/cli/internal";
 import {
   ask,
-  freePorts,
   type NodeProcess,
   type ProcessCluster,
   SmallDisk,

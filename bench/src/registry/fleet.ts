@@ -1,9 +1,9 @@
 /** Three real members, and as many simulated agents as a number of instances needs. */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { RegistryLink } from "@caucus/agent/internal";
 import { eventually } from "@caucus/base/testing";
 import { clusterView, metric, RegistryCluster } from "@caucus/cli/testing";
-import type { RegistryLink } from "@caucus/agent/internal";
 import { type Catalog, REGISTRY_LIMITS, type Registry } from "@caucus/registry";
 import { completeReserve } from "../systems/caucus-system.ts";
 import {

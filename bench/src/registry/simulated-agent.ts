@@ -1,7 +1,7 @@
 /** Agents of the service registry within this process. They reach real members as real agents do. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { silentLogger } from "@caucus/base";
 import { createAgent, RegistryLink } from "@caucus/agent/internal";
+import { silentLogger } from "@caucus/base";
 import type { GossipedNode } from "@caucus/node";
 import {
   type FeedPosition,

@@ -103,9 +103,15 @@ test("H42: a page has more only if a key of its revision follows the thousands t
   const api = await createApi();
   for (const name of ["a", "z", ...Array.from({ length: KEYS }, (_, place) => key(place))])
     api.service.putBytes(Buffer.from(name), Buffer.from("1"));
-  for (const limit of [1, 1_000]) {
-    const ends = [2, 3].map(async (at) => (await list(api, `revision=${at}&limit=${limit}`)).more);
-    assert.deepEqual(await Promise.all(ends), [false, true], `limit ${limit}`);
+  for (const [limit, expected] of [
+    [1, ["1 false", "1 true"]],
+    [1_000, ["1 false", "2 false"]],
+  ]) {
+    const pages = await Promise.all([2, 3].map((at) => list(api, `revision=${at}&limit=${limit}`)));
+    assert.deepEqual(
+      pages.map(({ entries, more }) => `${entries.length} ${more}`),
+      expected,
+    );
   }
 });
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { createAgent, RegistryLink } from "@caucus/agent/internal";
 import { eventually } from "@caucus/base/testing";
 import type { GossipedNode } from "@caucus/node";
-import { createAgent, RegistryLink } from "@caucus/agent/internal";
 import { startRegistryNode } from "./registry-node.ts";
 
 const DEAD = { cluster: "c", label: 1, state: "dead", isLive: false } as GossipedNode;
@@ -11,7 +11,10 @@ test("K133: an agent learns that the cluster is too old for one entry, so that i
   await using node = await startRegistryNode({}, 9);
   const cluster = node.running.source?.feed.cluster();
   const nodes = [{ ...DEAD, cluster, apiAddress: `127.0.0.1:${node.port}` }];
-  const agent = createAgent({ members: () => nodes, seedCluster: () => ({ kind: "open", cluster: undefined }) }, undefined);
+  const agent = createAgent(
+    { members: () => nodes, seedCluster: () => ({ kind: "open", cluster: undefined }) },
+    undefined,
+  );
   t.after(() => agent.pool.close());
   const link = new RegistryLink(agent, () => undefined);
   t.after(() => link.close());
@@ -27,7 +30,10 @@ test("V19: an agent goes on calling a member that gossip has lost", async (t) =>
   await using node = await startRegistryNode();
   const cluster = node.running.source?.feed.cluster();
   const nodes = [{ ...DEAD, cluster, apiAddress: `127.0.0.1:${node.port}` }];
-  const agent = createAgent({ members: () => nodes, seedCluster: () => ({ kind: "open", cluster: undefined }) }, undefined);
+  const agent = createAgent(
+    { members: () => nodes, seedCluster: () => ({ kind: "open", cluster: undefined }) },
+    undefined,
+  );
   t.after(() => agent.pool.close());
   const link = new RegistryLink(agent, () => undefined);
   t.after(() => link.close());

@@ -68,11 +68,14 @@ export {
   readRetention,
 } from "./core/history/retention.ts";
 export { getRecord } from "./core/keys/key-records.ts";
-export { type KeyPage, type ListQuery, listRecords, type NodeAddress } from "./core/keys/query.ts";
 export {
   currentRevision,
+  type KeyPage,
   LIST_BYTES_MAX,
+  type ListQuery,
   listNodes,
+  listRecords,
+  type NodeAddress,
 } from "./core/keys/query.ts";
 export {
   DELETED_KEYS_MAX,

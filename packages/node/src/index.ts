@@ -109,7 +109,29 @@ export {
   type KeyUse,
   uncheckedCaller,
 } from "./api/caller.ts";
+export type {
+  ClusterAdministration,
+  DiscoveredNode,
+  Explanation,
+  KnownNode,
+  LearnerRequest,
+  MembershipDecision,
+  MembershipRequest,
+  MembershipResult,
+  MembershipView,
+  PolicyRequest,
+  RemovalRequest,
+} from "./api/cluster-administration.ts";
 export type { GossipedNode, GossipService } from "./api/gossip-service.ts";
+export type {
+  HistoryReading,
+  HistoryStatus,
+  KeyListing,
+  KeyReading,
+  KeyValues,
+  ListOptions,
+  WriteResult,
+} from "./api/key-values.ts";
 export type {
   KeyWatch,
   RevisionMessage,
@@ -128,37 +150,6 @@ export {
   putKey,
 } from "./api/key-writes.ts";
 export type {
-  AgentStatus,
-  ClusterAdministration,
-  Consistency,
-  DiscoveredNode,
-  Explanation,
-  HistoryReading,
-  HistoryStatus,
-  KeyListing,
-  KeyReading,
-  KeyValues,
-  KnownNode,
-  LearnerRequest,
-  ListOptions,
-  MemberApi,
-  MembershipDecision,
-  MembershipRequest,
-  MembershipResult,
-  MembershipView,
-  NodeApi,
-  NodeInspection,
-  NodeRole,
-  NodeStatus,
-  PeerStatus,
-  PolicyRequest,
-  Readiness,
-  ReadOptions,
-  RemovalRequest,
-  WriteOptions,
-  WriteResult,
-} from "./api/kv-service.ts";
-export type {
   LeaseIds,
   LeaseKeys,
   LeaseListing,
@@ -169,6 +160,15 @@ export type {
   LeaseTimes,
   ListedLease,
 } from "./api/lease-service.ts";
+export type { MemberApi, NodeApi } from "./api/member-api.ts";
+export type {
+  AgentStatus,
+  NodeInspection,
+  NodeRole,
+  NodeStatus,
+  PeerStatus,
+  Readiness,
+} from "./api/node-inspection.ts";
 export type {
   NodeCounts,
   NodeMetrics,
@@ -178,6 +178,7 @@ export type {
 } from "./api/node-metrics.ts";
 export { commandError } from "./api/refusals.ts";
 export { type RequestTrace, UNFINISHED } from "./api/request-context.ts";
+export type { Consistency, ReadOptions, WriteOptions } from "./api/request-options.ts";
 export type { ServiceInfo, ServiceKind, ServiceType } from "./api/service-info.ts";
 export {
   checkServiceInfo,
@@ -195,6 +196,7 @@ export type { Backups, OpenBackup } from "./backup/node-backups.ts";
 export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
 export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";
 export { restoreBackup } from "./backup/restore-backup.ts";
+export { SERVICE_TYPES, serviceKind } from "./defaults.ts";
 export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";
 export type { AgentOptions } from "./gossip/agent-service.ts";
 export { AGENT_NOTICE, createAgentService, REFUSED_WITHOUT_RAFT } from "./gossip/agent-service.ts";
@@ -208,4 +210,3 @@ export { PINNED_MS_MAX } from "./replica/pinned-snapshot.ts";
 export { OneAtATime } from "./runtime/one-at-a-time.ts";
 export type { WorkClass } from "./runtime/time-slices.ts";
 export { TimeSlices } from "./runtime/time-slices.ts";
-export { SERVICE_TYPES, serviceKind } from "./defaults.ts";

@@ -4,7 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { describe, it } from "node:test";
 import { VALUE_BYTES_MAX } from "@caucus/kv";
 import type { OpenedStorage } from "@caucus/storage";
-import type { ReadOptions } from "../src/api/kv-service.ts";
+import type { ReadOptions } from "../src/api/request-options.ts";
 import { type BackupSummary, readBackup } from "../src/backup/read-backup.ts";
 import { recoverInto } from "../src/backup/recover-cluster.ts";
 import { restoreInto } from "../src/backup/restore-backup.ts";

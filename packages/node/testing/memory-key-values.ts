@@ -25,20 +25,18 @@ import {
 } from "@caucus/kv";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
-import type { KeyWatch, WatchRequest, WatchSink } from "../src/api/key-watch.ts";
+import type { KnownNode } from "../src/api/cluster-administration.ts";
 import type {
   HistoryReading,
   HistoryStatus,
   KeyListing,
   KeyReading,
   KeyValues,
-  KnownNode,
   ListOptions,
   ListView,
-  ReadOptions,
-  WriteOptions,
   WriteResult,
-} from "../src/api/kv-service.ts";
+} from "../src/api/key-values.ts";
+import type { KeyWatch, WatchRequest, WatchSink } from "../src/api/key-watch.ts";
 import type {
   LeaseIds,
   LeaseKeys,
@@ -49,8 +47,8 @@ import type {
   LeaseTimes,
 } from "../src/api/lease-service.ts";
 import { commandError } from "../src/api/refusals.ts";
+import type { ReadOptions, WriteOptions } from "../src/api/request-options.ts";
 import { AccessControl } from "../src/auth/access-control.ts";
-import { readPage } from "../src/readers/list-pages.ts";
 import { KvStateMachine } from "../src/replica/kv-state-machine.ts";
 import {
   checkLease,
@@ -64,8 +62,6 @@ import { ListViews } from "../src/replica/list-views.ts";
 import {
   checkKey,
   checkLimit,
-  checkList,
-  GUARD,
   historyStatus,
   readHistory,
   readKey,
@@ -105,7 +101,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
   readonly watches: WatchHub;
   readonly access: AccessControl;
   readonly consul: KeyValues["consul"];
-  readonly listLocks: Leases["listLocks"];
+  readonly #store: Store;
 
   /** `state`: an empty store. */
   constructor(state: StateStore = openMemoryStorage({ label: 1 }).stateStore) {
@@ -124,9 +120,8 @@ export class MemoryKeyValues implements KeyValues, Leases {
     };
     this.#views = new ListViews(context, state);
     const storeParts = this.#storeParts(context);
-    const store = new Store(storeParts);
-    this.consul = store.consul;
-    this.listLocks = (after, limit) => store.listLocks(after, limit);
+    this.#store = new Store(storeParts);
+    this.consul = this.#store.consul;
     const agreedDateMs = (): number => 0;
     this.access = new AccessControl({ ...context, state, service: this, storeParts, agreedDateMs });
     this.apply({ kind: "report-state-level", ...LEVEL });
@@ -183,12 +178,12 @@ export class MemoryKeyValues implements KeyValues, Leases {
     return readKey(this.#state, key, revision);
   }
 
-  async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
-    checkList(range, limit);
-    return readPage({ ...AT_ONCE, state: this.#state }, range, limit, options, {
-      check() {},
-      guard: GUARD,
-    });
+  list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
+    return this.#store.list(range, limit, options);
+  }
+
+  listLocks(after: Uint8Array, limit: number): ReturnType<Leases["listLocks"]> {
+    return this.#store.listLocks(after, limit);
   }
 
   async openView(): Promise<ListView> {

@@ -27,7 +27,12 @@ export { leaveJoint, planChange } from "./core/membership/plan-change.ts";
 export type { Message, MessageKind, ReadContext } from "./core/message.ts";
 export type { Output, PersistBatch } from "./core/output.ts";
 export { Raft } from "./core/raft.ts";
-export { RAFT_DEFAULTS, type RaftConfig, type RaftOptions, resolveRaftConfig } from "./core/raft-config.ts";
+export {
+  RAFT_DEFAULTS,
+  type RaftConfig,
+  type RaftOptions,
+  resolveRaftConfig,
+} from "./core/raft-config.ts";
 export type { PeerProgress, RaftView } from "./core/raft-view.ts";
 export type { EntryStages } from "./driver/batch-timer.ts";
 export type {

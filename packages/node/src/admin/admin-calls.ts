@@ -21,7 +21,7 @@ import type {
   MembershipResult,
   PolicyRequest,
   RemovalRequest,
-} from "../api/kv-service.ts";
+} from "../api/cluster-administration.ts";
 import {
   TRAFFIC_DEPTH_MAX,
   TRAFFIC_MEASURES,

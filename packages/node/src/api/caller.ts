@@ -1,6 +1,6 @@
 import type { CaucusError } from "@caucus/base";
 import type { Permissions, Principal, RefusedResult, RequiredPermission } from "@caucus/kv";
-import type { KeyValues } from "./kv-service.ts";
+import type { KeyValues } from "./key-values.ts";
 import type { Leases } from "./lease-service.ts";
 
 /** What a client has shown. JWTs and certificates are verified already; a token is not. */

@@ -1,6 +1,6 @@
 /** What clients can read of Consul's sessions and transactions. Their changes are ordinary writes. */
 import type { ConsulSession, ConsulTxn, ConsulTxnResult } from "@caucus/kv/internal";
-import type { ReadOptions } from "./kv-service.ts";
+import type { ReadOptions } from "./request-options.ts";
 
 export interface ConsulReads {
   /** For a transaction in which every operation only reads. */

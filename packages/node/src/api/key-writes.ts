@@ -9,7 +9,8 @@ import {
   type KeyOperation,
   type KeySelection,
 } from "@caucus/kv";
-import type { KeyValues, WriteOptions, WriteResult } from "./kv-service.ts";
+import type { KeyValues, WriteResult } from "./key-values.ts";
+import type { WriteOptions } from "./request-options.ts";
 
 interface KeyChange {
   /** Nothing changes unless all of them hold. Default: none. */

@@ -3,7 +3,7 @@
  * format of the `service-registry` program, `{"Searcher":{"host":"10.0.0.1:8080","shard":1}}`, so
  * that its nodes and ours can read each other's values.
  */
-import { CaucusError, parseAddress, withDeprecated } from "@caucus/base";
+import { CaucusError, parseAddress } from "@caucus/base";
 
 export interface ServiceKind {
   /** The name in flags and queries. */

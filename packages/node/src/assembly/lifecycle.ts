@@ -1,6 +1,6 @@
 import { CaucusError } from "@caucus/base";
 import type { NodeSecurity } from "@caucus/security";
-import type { NodeStatus } from "../api/kv-service.ts";
+import type { NodeStatus } from "../api/node-inspection.ts";
 import type { AccessControl } from "../auth/access-control.ts";
 import type { NodeContext, ServiceRefusal } from "../runtime/node-context.ts";
 import type { ActiveMember } from "./active-member.ts";

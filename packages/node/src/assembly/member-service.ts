@@ -9,17 +9,16 @@ import type {
   Explanation,
   KnownNode,
   LearnerRequest,
-  MemberApi,
   MembershipRequest,
   MembershipResult,
   MembershipView,
-  NodeStatus,
   PolicyRequest,
-  Readiness,
   RemovalRequest,
-} from "../api/kv-service.ts";
+} from "../api/cluster-administration.ts";
 import type { TrafficQuery } from "../api/load-reports.ts";
+import type { MemberApi } from "../api/member-api.ts";
 import type { MemberSurvey } from "../api/member-report.ts";
+import type { NodeStatus, Readiness } from "../api/node-inspection.ts";
 import { explainFrom } from "../membership/explain-from.ts";
 import { surveyMembers } from "../membership/member-reports.ts";
 import { nodeReadiness, nodeStatus, type StatusView } from "../replica/node-status.ts";

@@ -155,7 +155,7 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
   }
   const autopilot = problems.numbers(AUTOPILOT_OPTIONS, options.autopilot ?? {});
   const raft = resolveRaftConfig(options.raft ?? {}, problems);
-  const raftDriver = resolveRaftDriverConfig(options.raftDriver ?? {}, problems  );
+  const raftDriver = resolveRaftDriverConfig(options.raftDriver ?? {}, problems);
   problems.refuse();
   return {
     label,

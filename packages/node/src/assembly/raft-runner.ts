@@ -3,7 +3,7 @@ import type { StateChange } from "@caucus/kv";
 import type { ClusterId, LogState, Member, MemberKey } from "@caucus/raft";
 import type { NodeCalls } from "@caucus/rpc";
 import { divergedAdvice } from "@caucus/storage";
-import type { MemberApi } from "../api/kv-service.ts";
+import type { MemberApi } from "../api/member-api.ts";
 import type { AccessControl } from "../auth/access-control.ts";
 import { bootstrapLog, type InitialSettings } from "../membership/bootstrap/bootstrap-log.ts";
 import { introduce } from "../membership/introduction.ts";

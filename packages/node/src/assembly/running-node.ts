@@ -1,7 +1,7 @@
 import type { Duplex } from "node:stream";
 import type { CaucusError } from "@caucus/base";
 import type { GossipService } from "../api/gossip-service.ts";
-import type { MemberApi } from "../api/kv-service.ts";
+import type { MemberApi } from "../api/member-api.ts";
 import type { NodeMetrics } from "../api/node-metrics.ts";
 import type { RegistryHost } from "../api/registry-host.ts";
 import type { AccessControl } from "../auth/access-control.ts";

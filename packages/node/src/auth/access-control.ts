@@ -14,8 +14,9 @@ import {
   type TokenRecord,
 } from "@caucus/kv";
 import { deadKeptMs, hasEtcdUsers, readAuthUsage, subjectsOfRights } from "@caucus/kv/internal";
-import type { KeyValues, ReadOptions, WriteResult } from "../api/kv-service.ts";
+import type { KeyValues, WriteResult } from "../api/key-values.ts";
 import type { Leases } from "../api/lease-service.ts";
+import type { ReadOptions } from "../api/request-options.ts";
 import type { StoreParts } from "../requests/store.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { DateJumps } from "./date-jumps.ts";

@@ -17,8 +17,8 @@ import {
   type Right,
 } from "@caucus/kv";
 import type { Caller, Credential, Hold, KeyUse } from "../api/caller.ts";
-import type { ReadOptions } from "../api/kv-service.ts";
 import { commandError } from "../api/refusals.ts";
+import type { ReadOptions } from "../api/request-options.ts";
 import { uncheckedError } from "../requests/authorizer.ts";
 import { Store } from "../requests/store.ts";
 import type { AccessControl } from "./access-control.ts";

@@ -1,7 +1,8 @@
 /** Makes backups of a running member, and keeps their status in the cluster. */
 import { assert, CaucusError } from "@caucus/base";
 import { BACKUP_TEXT_LENGTH_MAX, type BackupStatus, readBackupStatus } from "@caucus/kv";
-import type { MemberApi, ReadOptions } from "../api/kv-service.ts";
+import type { MemberApi } from "../api/member-api.ts";
+import type { ReadOptions } from "../api/request-options.ts";
 import type { AccessControl } from "../auth/access-control.ts";
 import { type BackupSource, openBackupSource } from "../readers/backup-pages.ts";
 import { PinnedSnapshot } from "../replica/pinned-snapshot.ts";

@@ -1,12 +1,10 @@
 import { CaucusError } from "@caucus/base";
+import type { ClusterAdministration } from "../api/cluster-administration.ts";
 import type { GossipService } from "../api/gossip-service.ts";
-import type {
-  AgentStatus,
-  ClusterAdministration,
-  KeyValues,
-  MemberApi,
-} from "../api/kv-service.ts";
+import type { KeyValues } from "../api/key-values.ts";
 import type { Leases } from "../api/lease-service.ts";
+import type { MemberApi } from "../api/member-api.ts";
+import type { AgentStatus } from "../api/node-inspection.ts";
 
 /**
  * How to start the node with Raft. Requests that only a node with Raft can answer for itself are

@@ -1,4 +1,4 @@
-import { CaucusError, type Logger, silentLogger, withDeprecated } from "@caucus/base";
+import { CaucusError, type Logger, silentLogger } from "@caucus/base";
 import type {
   Chitchat,
   ChitchatId,
@@ -102,16 +102,14 @@ export class ChitchatGossip implements GossipService {
     const states = this.#chitchat
       .nodeStates()
       .filter(({ id }) => isSelf(id) || !isEarlierLife(id, own));
-    return presentLives(states, isLive).map((state) =>
-      ({
-        id: idOf(state),
-        isSelf: isSelf(state.id),
-        isLive: isLive(state.id),
-        state: this.#stateOf(state, isLive(state.id)),
-        ...(isLive(state.id) && this.#chitchat.isOverdue(state.id) ? { isOverdue: true } : {}),
-        ...readAdvertisement((key) => state.get(key)),
-      }),
-    );
+    return presentLives(states, isLive).map((state) => ({
+      id: idOf(state),
+      isSelf: isSelf(state.id),
+      isLive: isLive(state.id),
+      state: this.#stateOf(state, isLive(state.id)),
+      ...(isLive(state.id) && this.#chitchat.isOverdue(state.id) ? { isOverdue: true } : {}),
+      ...readAdvertisement((key) => state.get(key)),
+    }));
   }
 
   /** Between two events, nodes are only added and first counted as dead, and versions only rise. */

@@ -1,4 +1,4 @@
-import type { Explanation } from "../api/kv-service.ts";
+import type { Explanation } from "../api/cluster-administration.ts";
 import type { StatusView } from "../replica/node-status.ts";
 import type { MemberContext } from "../upkeep/member-job.ts";
 import type { Autopilot } from "./autopilot/autopilot.ts";

@@ -8,7 +8,7 @@ import {
 } from "@caucus/kv";
 import { checkPassed, entriesOf, type FoundPage, findPage } from "@caucus/kv/internal";
 import type { Loadable } from "@caucus/storage/internal";
-import type { KeyListing, ListOptions } from "../api/kv-service.ts";
+import type { KeyListing, ListOptions } from "../api/key-values.ts";
 import { checkRevision, type Guard } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { PageEncoding } from "../runtime/page-format.ts";

@@ -5,7 +5,7 @@ import { type Command, encodeEnvelope, KNOWN_STATE_LEVEL, type StateSnapshot } f
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
 import { testContext } from "../../test/test-context.ts";
-import type { ListView } from "../api/kv-service.ts";
+import type { ListView } from "../api/key-values.ts";
 import { KvStateMachine } from "./kv-state-machine.ts";
 import { ListViews } from "./list-views.ts";
 import { readList } from "./state-reads.ts";

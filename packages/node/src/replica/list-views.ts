@@ -6,7 +6,7 @@
 
 import { CaucusError } from "@caucus/base";
 import { type PointReader, revisionProblem, type StateStore } from "@caucus/kv";
-import type { ListView } from "../api/kv-service.ts";
+import type { ListView } from "../api/key-values.ts";
 import { type PinContext, PinnedSnapshot } from "./pinned-snapshot.ts";
 
 /** More than the shares of a server's callers add up to, so that its clients wait there instead. */

@@ -1,6 +1,5 @@
 /** Computes the status of a node, and whether it is ready, from one view of its state. */
 
-import { withDeprecated } from "@caucus/base";
 import { currentRevision, readLevelReports, readStateLevel, type StateReader } from "@caucus/kv";
 import { openDeletion, readPlacements } from "@caucus/kv/internal";
 import {
@@ -14,7 +13,7 @@ import {
   type RaftStatus,
 } from "@caucus/raft";
 import { PAUSED } from "../api/disk-words.ts";
-import type { NodeRole, NodeStatus, PeerStatus, Readiness } from "../api/kv-service.ts";
+import type { NodeRole, NodeStatus, PeerStatus, Readiness } from "../api/node-inspection.ts";
 import { historyStatus } from "./state-reads.ts";
 
 /** The data from which status and readiness are computed. */

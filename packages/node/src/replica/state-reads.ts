@@ -27,7 +27,7 @@ import type {
   KeyListing,
   KeyReading,
   ListOptions,
-} from "../api/kv-service.ts";
+} from "../api/key-values.ts";
 import { revisionError } from "../api/refusals.ts";
 
 /** Shows the store, or a snapshot of it, as this read may see it. */

@@ -1,7 +1,7 @@
 import { CaucusError } from "@caucus/base";
 import type { Permissions, Principal, RefusedResult, RequiredPermission } from "@caucus/kv";
 import type { Caller, KeyUse } from "../api/caller.ts";
-import type { ReadOptions } from "../api/kv-service.ts";
+import type { ReadOptions } from "../api/request-options.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
 import { byDeadline } from "./request-deadline.ts";
 

@@ -12,8 +12,8 @@ import {
   validateCommand,
   validateSessionTag,
 } from "@caucus/kv";
-import type { WriteOptions } from "../api/kv-service.ts";
 import { commandError } from "../api/refusals.ts";
+import type { WriteOptions } from "../api/request-options.ts";
 
 /**
  * Returns the command to propose for a write with these options.

@@ -28,8 +28,8 @@ import type {
   ConsulSessionQuery,
   ListedConsulSession,
 } from "../api/consul-reads.ts";
-import type { ReadOptions } from "../api/kv-service.ts";
 import { commandError } from "../api/refusals.ts";
+import type { ReadOptions } from "../api/request-options.ts";
 import { checkLimit } from "../replica/state-reads.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { checkedCommand } from "./commands.ts";

@@ -11,6 +11,7 @@ import {
   type KeyOperation,
   type KeyRange,
 } from "@caucus/kv";
+import type { KeyListing, KeyReading, ListOptions } from "../api/key-values.ts";
 import {
   closedBy,
   type KeyWatch,
@@ -18,7 +19,6 @@ import {
   type WatchEvent,
   type WatchSink,
 } from "../api/key-watch.ts";
-import type { KeyListing, KeyReading, ListOptions } from "../api/kv-service.ts";
 import { FIND_REPLACED, isReplaced } from "../readers/find-replaced.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { Authorizer } from "./authorizer.ts";

@@ -4,9 +4,9 @@ import { CaucusError, type Clock } from "@caucus/base";
 import { currentRevision } from "@caucus/kv";
 import type { LogIndex, ReadOutcome } from "@caucus/raft";
 import { PAUSED } from "../api/disk-words.ts";
-import type { ReadOptions } from "../api/kv-service.ts";
 import { readError } from "../api/refusals.ts";
 import { type RequestTrace, UNFINISHED } from "../api/request-context.ts";
+import type { ReadOptions } from "../api/request-options.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 

@@ -3,8 +3,8 @@
 import { CaucusError } from "@caucus/base";
 import type { KeyRange, RequiredPermission, StateReader } from "@caucus/kv";
 import { type Deferral, DeletionInTheWay } from "@caucus/kv/internal";
-import type { ReadOptions } from "../api/kv-service.ts";
 import { contextOf, type RequestContext } from "../api/request-context.ts";
+import type { ReadOptions } from "../api/request-options.ts";
 import { GUARD, GUARD_BEFORE, type Guard } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { WorkClass } from "../runtime/time-slices.ts";

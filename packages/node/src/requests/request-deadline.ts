@@ -1,7 +1,7 @@
 import type { Clock } from "@caucus/base";
 import { CaucusError } from "@caucus/base";
-import type { WriteOptions } from "../api/kv-service.ts";
 import type { RequestContext } from "../api/request-context.ts";
+import type { WriteOptions } from "../api/request-options.ts";
 import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
 

@@ -28,6 +28,15 @@ import {
 } from "@caucus/kv";
 import { checkPassed, covers } from "@caucus/kv/internal";
 import type { ConsulReads } from "../api/consul-reads.ts";
+import type {
+  HistoryReading,
+  KeyListing,
+  KeyReading,
+  KeyValues,
+  ListOptions,
+  ListView,
+  TaskOptions,
+} from "../api/key-values.ts";
 import {
   closedBy,
   type KeyWatch,
@@ -37,17 +46,6 @@ import {
   type WatchRequest,
   type WatchSink,
 } from "../api/key-watch.ts";
-import type {
-  HistoryReading,
-  KeyListing,
-  KeyReading,
-  KeyValues,
-  ListOptions,
-  ListView,
-  ReadOptions,
-  TaskOptions,
-  WriteOptions,
-} from "../api/kv-service.ts";
 import type {
   LeaseIds,
   LeaseKeys,
@@ -59,6 +57,7 @@ import type {
   LeaseTimes,
 } from "../api/lease-service.ts";
 import { contextOf, type RequestContext } from "../api/request-context.ts";
+import type { ReadOptions, WriteOptions } from "../api/request-options.ts";
 import { readPage } from "../readers/list-pages.ts";
 import {
   checkLease,

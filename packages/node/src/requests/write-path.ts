@@ -9,7 +9,7 @@ import {
   requiredPermissions,
 } from "@caucus/kv";
 import { encodeSliced } from "@caucus/kv/internal";
-import type { KeyValues } from "../api/kv-service.ts";
+import type { KeyValues } from "../api/key-values.ts";
 import { contextOf, UNFINISHED } from "../api/request-context.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { type Authorizer, checkAnewBy } from "./authorizer.ts";

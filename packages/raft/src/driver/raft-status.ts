@@ -1,5 +1,4 @@
 /** What a driver reports: its status and its counts. */
-import { withDeprecated } from "@caucus/base";
 import type { Configuration } from "../core/configuration.ts";
 import type { LogIndex, MemberKey, Term } from "../core/identity.ts";
 import type { PeerProgress, RaftView } from "../core/raft-view.ts";

@@ -1,4 +1,4 @@
-import { assert, putNewest } from "@caucus/base";
+import { putNewest } from "@caucus/base";
 import type { Member, MemberKey } from "@caucus/raft";
 import { Reach } from "../grpc/reach.ts";
 import type { ReceiptBook } from "./receipt-book.ts";

@@ -90,7 +90,7 @@ export const WAIT_MUTANTS: readonly Mutant[] = [
     node(
       "requests/deferred-writes",
       "outcome = await write.submit(write.deadlineMs);",
-      "return outcome;",
+      'return { kind: "failed", error: waitedTooLong(deferral, "not_applied") };',
     ),
   ),
   mutant(

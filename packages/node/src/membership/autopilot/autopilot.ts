@@ -1,7 +1,11 @@
 import { listNodes, readLevelReports, readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import { readHandOver, readPlacements } from "@caucus/kv/internal";
 import { type ClusterId, type MemberKey, memberOf } from "@caucus/raft";
-import type { DiscoveredNode, Explanation, MembershipView } from "../../api/kv-service.ts";
+import type {
+  DiscoveredNode,
+  Explanation,
+  MembershipView,
+} from "../../api/cluster-administration.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
 import { recordPlacement } from "../../upkeep/placements.ts";
 import { holdWarning } from "../../upkeep/state-level/level-hold.ts";

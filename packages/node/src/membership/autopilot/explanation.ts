@@ -9,7 +9,7 @@ import {
   memberOf,
   type RaftStatus,
 } from "@caucus/raft";
-import type { Explanation } from "../../api/kv-service.ts";
+import type { Explanation } from "../../api/cluster-administration.ts";
 import { HANGING_DISK_MS } from "../../replica/node-status.ts";
 
 /** A voter whose log lags by this much, in ms, can't help to commit new entries. */

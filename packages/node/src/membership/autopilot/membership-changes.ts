@@ -12,7 +12,7 @@ import {
   type MembershipChange,
   memberOf,
 } from "@caucus/raft";
-import type { MembershipDecision } from "../../api/kv-service.ts";
+import type { MembershipDecision } from "../../api/cluster-administration.ts";
 import { changeError } from "../../api/refusals.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
 

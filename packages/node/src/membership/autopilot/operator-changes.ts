@@ -28,7 +28,7 @@ import type {
   MembershipRequest,
   MembershipResult,
   RemovalRequest,
-} from "../../api/kv-service.ts";
+} from "../../api/cluster-administration.ts";
 import { changeError, replyError, transferError } from "../../api/refusals.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
