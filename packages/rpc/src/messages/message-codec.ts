@@ -1,6 +1,7 @@
 /**
  * Writes and reads plain objects by the descriptor of a message. The library's own `toBinary` and
- * `fromBinary` are too slow for forwarded writes, and their objects have a bigint for each counter.
+ * `fromBinary` take 2 to 4 times as long for forwarded writes (docs/design/transport.md), and their
+ * objects have a bigint for each counter.
  */
 import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
