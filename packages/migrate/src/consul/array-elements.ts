@@ -5,7 +5,8 @@ const ELEMENT_BYTES_MAX = 64 * 2 ** 20;
 
 /**
  * Cuts a JSON array into the texts of its elements while it arrives, so that only one is in memory.
- * Whoever parses them finds what is wrong inside.
+ * Whoever parses them finds what is wrong inside. A streaming parser would give only values, but just
+ * the text has flags of 64 bits, and tells a byte that Consul has lost from the character U+FFFD.
  * @throws Error if the text is no array, or ends early
  */
 export async function* arrayElements(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {

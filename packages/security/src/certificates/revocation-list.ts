@@ -2,6 +2,7 @@
  * Reads certificate revocation lists (RFC 5280). TLS could check them itself, but would then refuse all
  * clients of a CA that has no list, or whose list is past its next update. As in etcd, neither the
  * dates nor the signature of a list are judged: the file is trusted like that of the CAs.
+ * `X509Crl` of @peculiar/x509 would block a running node for 700 ms on a file of 1 MiB, instead of 50.
  */
 import { hash, type X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
