@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
-import { programOf } from "@caucus/cli/internal";
+import { programOf } from "@caucus/cli/testing";
 import { recordExamples } from "./examples.ts";
 import { formatOffer } from "./offer-text.ts";
 import { fixturesOf, ROOT, recordOf, run } from "./releases.ts";

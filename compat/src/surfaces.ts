@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { programOf } from "@caucus/cli/internal";
-import { ask, withCluster } from "@caucus/cli/testing";
+import { ask, programOf, withCluster } from "@caucus/cli/testing";
 import { commandsOf } from "./commands.ts";
 import { exportedNames } from "./exported-names.ts";
 import { withInstalled } from "./installed.ts";

@@ -4,14 +4,16 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs, sampled } from "@caucus/base/testing/internal";
-import { LAST_RELEASE, programOf, RELEASES, runCommand } from "@caucus/cli/internal";
+import { eventually, needs, sampled } from "@caucus/base/testing";
 import {
   ask,
   clusterView,
+  LAST_RELEASE,
   type NodeProcess,
   type ProcessCluster,
+  programOf,
+  RELEASES,
+  runCommand,
   withCluster,
 } from "@caucus/cli/testing";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";

@@ -5,10 +5,8 @@ import { once } from "node:events";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePortRow } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { LAST_RELEASE } from "@caucus/cli/internal";
-import { withCluster } from "@caucus/cli/testing";
+import { eventually, freePortRow, needs } from "@caucus/base/testing";
+import { LAST_RELEASE, withCluster } from "@caucus/cli/testing";
 import { withInstalled } from "../src/installed.ts";
 import { fixturesOf, ROOT, run } from "../src/releases.ts";
 

@@ -2,10 +2,15 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { scaled } from "@caucus/base/testing/internal";
-import { LAST_RELEASE, programOf } from "@caucus/cli/internal";
-import { ask, type Endpoint, type ProcessCluster, withCluster } from "@caucus/cli/testing";
+import { eventually, scaled } from "@caucus/base/testing";
+import {
+  ask,
+  type Endpoint,
+  LAST_RELEASE,
+  type ProcessCluster,
+  programOf,
+  withCluster,
+} from "@caucus/cli/testing";
 import { startGossip } from "@caucus/node";
 import { ROOT } from "../src/releases.ts";
 import { assertRegistryIsWhole, registerChecked, replace, startAgent } from "./upgrade-steps.ts";

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { LAST_RELEASE } from "@caucus/cli/internal";
+import { LAST_RELEASE } from "@caucus/cli/testing";
 import { lossesOf } from "../src/losses.ts";
 import { parseOffer } from "../src/offer-text.ts";
 import { fixturesOf, ROOT, recordOf } from "../src/releases.ts";

@@ -4,12 +4,15 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { eventually } from "@caucus/base/testing";
-import { buildRelease, LAST_RELEASE, programOf, whyMissing } from "@caucus/cli/internal";
 import {
   ask,
+  buildRelease,
   clusterView,
   type Endpoint,
+  LAST_RELEASE,
   type ProcessCluster,
+  programOf,
+  whyMissing,
   withCluster,
 } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";

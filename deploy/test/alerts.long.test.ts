@@ -6,7 +6,6 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
 import {
   AgentProcess,
   ask,
@@ -17,6 +16,7 @@ import {
   type ProcessClusterOptions,
   RegistryCluster,
   readConsistent,
+  runCommand,
   SmallDisk,
   setFaults,
   whyNoDisks,

@@ -1,8 +1,7 @@
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { startEtcd } from "@caucus/base/testing/internal";
+import { eventually, freePorts, startEtcd } from "@caucus/base/testing";
 import { run, start } from "@caucus/e2e/testing";
 
 export type Kubectl = (...argv: readonly string[]) => Promise<string>;

@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { bundlesIn, bundleTrace } from "@caucus/base/testing/internal";
+import { bundlesIn, bundleTrace, eventually } from "@caucus/base/testing";
 import { needsRoot, outputOf, REPOSITORY, run, temporaryFolder, textOf } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
 import type { Container as ContainerSpec } from "kubernetes-types/core/v1.js";

@@ -4,7 +4,7 @@
  */
 import { chmod, cp, mkdir, realpath, symlink } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { installed } from "@caucus/cli/testing";
+import { installed } from "@caucus/base/testing";
 import { REPOSITORY, run } from "@caucus/e2e/testing";
 
 export interface Image {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { scaled, startEtcd } from "@caucus/base/testing/internal";
+import { scaled, startEtcd } from "@caucus/base/testing";
 import { metric, type ProcessCluster } from "@caucus/cli/testing";
 import { needs, REPOSITORY, run, runRecipe, temporaryFolder } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";

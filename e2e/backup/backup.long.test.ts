@@ -6,10 +6,16 @@ import { dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventually } from "@caucus/base/testing";
-import { scaled } from "@caucus/base/testing/internal";
-import { clientOf, runCommand, startCaucus } from "@caucus/cli/internal";
-import { ask, type NodeProcess, notReadyReasons, withCluster } from "@caucus/cli/testing";
+import { eventually, scaled } from "@caucus/base/testing";
+import {
+  ask,
+  type NodeProcess,
+  notReadyReasons,
+  runCommand,
+  startCaucus,
+  withCluster,
+} from "@caucus/cli/testing";
+import { clientOf } from "@caucus/cli-base/client";
 import { type Client, createClient } from "@caucus/client";
 import { readBackup } from "@caucus/node";
 import { assertDamageIsFound } from "@caucus/node/testing";

@@ -21,8 +21,9 @@ import { Readable } from "node:stream";
 import { after, before, test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { BackupSchedule, clientOf, type Ran, runCommand, startCaucus } from "@caucus/cli/internal";
-import { ProcessCluster } from "@caucus/cli/testing";
+import { ProcessCluster, type Ran, runCommand, startCaucus } from "@caucus/cli/testing";
+import { clientOf } from "@caucus/cli-base/client";
+import { BackupSchedule } from "@caucus/daemon";
 import { NO_BACKUPS, type RunningNode, readBackup } from "@caucus/node";
 import { createSecret, rootCredentials } from "@caucus/security";
 

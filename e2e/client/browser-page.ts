@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { installed } from "@caucus/cli/testing";
+import { installed } from "@caucus/base/testing";
 import type * as Library from "@caucus/client";
 import type { JSHandle, Page } from "playwright-core";
 

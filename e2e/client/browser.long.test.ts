@@ -2,10 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { endpointsOf, waitersAre } from "@caucus/cli/internal";
-import { withCluster } from "@caucus/cli/testing";
+import { eventually, needs } from "@caucus/base/testing";
+import { endpointsOf, waitersAre, withCluster } from "@caucus/cli/testing";
 import { type CaucusError, type Client, createClient } from "@caucus/client";
 import { withPage } from "./browser-page.ts";
 

@@ -2,12 +2,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { endpointsOf, startCaucus, waitersAre } from "@caucus/cli/internal";
 import {
   type CaucusProcess,
+  endpointsOf,
   FAULTY_MACHINES,
   type NodeProcess,
   setFaults,
+  startCaucus,
+  waitersAre,
   withCluster,
 } from "@caucus/cli/testing";
 import { createClient, type Holder } from "@caucus/client";

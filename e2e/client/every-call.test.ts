@@ -8,7 +8,7 @@ import {
   serviceMessageSchema,
   watchMessageSchema,
 } from "@caucus/api";
-import { withClient } from "@caucus/cli/internal";
+import { withClient } from "@caucus/cli/testing";
 import {
   type Client,
   createClient,

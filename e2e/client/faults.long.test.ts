@@ -5,12 +5,13 @@ import { cp, rm } from "node:fs/promises";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
-import { endpointsOf, waitersAre } from "@caucus/cli/internal";
 import {
+  endpointsOf,
   FAULTY_MACHINES,
   type NodeProcess,
   type ProcessCluster,
   setFaults,
+  waitersAre,
   withCluster,
 } from "@caucus/cli/testing";
 import { CaucusError, type Client, createClient } from "@caucus/client";

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { endpointsOf } from "@caucus/cli/internal";
-import { withCluster } from "@caucus/cli/testing";
+import { endpointsOf, withCluster } from "@caucus/cli/testing";
 import { createClient } from "@caucus/client";
 
 const WRITES = 10_000;

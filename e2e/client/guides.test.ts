@@ -4,8 +4,8 @@ import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { needs } from "@caucus/base/testing/internal";
-import { CAUCUS_BIN, withClient } from "@caucus/cli/internal";
+import { needs } from "@caucus/base/testing";
+import { CAUCUS_BIN, withClient } from "@caucus/cli/testing";
 
 async function blocksOf(path: string, language: string, endpoint: string): Promise<string[]> {
   const text = await readFile(new URL(`../../../${path}`, import.meta.url), "utf8");

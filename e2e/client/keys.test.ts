@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { withClient } from "@caucus/cli/internal";
+import { withClient } from "@caucus/cli/testing";
 import { z } from "zod";
 
 const User = z.object({ name: z.string(), born: z.string().transform((text) => new Date(text)) });

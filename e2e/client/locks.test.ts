@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { waitersAre, withClient } from "@caucus/cli/internal";
+import { waitersAre, withClient } from "@caucus/cli/testing";
 
 const LOST = { code: "lock_lost" };
 const never = (): never => assert.fail("it got the lock");

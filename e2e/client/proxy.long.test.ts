@@ -4,9 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { installed, startProgram, withCluster } from "@caucus/cli/testing";
+import { eventually, freePorts, installed, needs } from "@caucus/base/testing";
+import { startProgram, withCluster } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
 import { withPage } from "./browser-page.ts";
 

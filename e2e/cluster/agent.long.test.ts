@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { runCommand, startCaucus } from "@caucus/cli/internal";
-import { type ClusterBody, withCluster } from "@caucus/cli/testing";
+import { type ClusterBody, runCommand, startCaucus, withCluster } from "@caucus/cli/testing";
 
 test("H81, H83: caucus kv works through an agent, also after the death of the member that it used", async () => {
   await withCluster({ ports: "shared" }, async (cluster) => {

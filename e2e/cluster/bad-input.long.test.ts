@@ -6,7 +6,6 @@ import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { describe, it } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { EXIT_CODES, type ExitName } from "@caucus/cli/internal";
 import {
   ask,
   clusterView,
@@ -18,6 +17,7 @@ import {
   withCluster,
   write,
 } from "@caucus/cli/testing";
+import { EXIT_CODES, type ExitName } from "@caucus/cli-base";
 
 /** A single node, which need not look for another cluster before it creates its own. */
 const ALONE = { size: 1, flags: ["--gossip-look-ms", "0"] };

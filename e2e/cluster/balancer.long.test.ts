@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { eventually } from "@caucus/base/testing";
-import { TcpBalancer } from "@caucus/base/testing/internal";
+import { eventually, TcpBalancer } from "@caucus/base/testing";
 import {
   FAULTY_MACHINES,
   type NodeProcess,

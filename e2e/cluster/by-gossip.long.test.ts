@@ -5,7 +5,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { startCaucus } from "@caucus/cli/internal";
 import {
   ask,
   clusterView,
@@ -15,6 +14,7 @@ import {
   type ProcessCluster,
   readConsistent,
   readLocal,
+  startCaucus,
   withCluster,
   write,
 } from "@caucus/cli/testing";

@@ -8,8 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it, test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { startCaucus } from "@caucus/cli/internal";
-import { type CaucusProcess, clusterView } from "@caucus/cli/testing";
+import { type CaucusProcess, clusterView, startCaucus } from "@caucus/cli/testing";
 
 interface ConfNode {
   readonly label: number;

@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
-import { startProgram, withCluster, write } from "@caucus/cli/testing";
+import { CAUCUS_BIN, startProgram, withCluster, write } from "@caucus/cli/testing";
 import { Crowd } from "./crowd.ts";
 
 test("N70: a member comes back to one whose connections are all held by clients", async () => {

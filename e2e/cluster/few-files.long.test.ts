@@ -4,8 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
-import { notReadyReasons, startProgram } from "@caucus/cli/testing";
+import { CAUCUS_BIN, notReadyReasons, startProgram } from "@caucus/cli/testing";
 import { createClient } from "@caucus/client";
 import { Crowd } from "./crowd.ts";
 

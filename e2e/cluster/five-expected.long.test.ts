@@ -1,5 +1,5 @@
 import { test } from "node:test";
-import { scaled } from "@caucus/base/testing/internal";
+import { scaled } from "@caucus/base/testing";
 import { expectOneCluster } from "./five-expected.ts";
 
 const ROUNDS = scaled(20);

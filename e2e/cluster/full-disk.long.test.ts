@@ -9,12 +9,12 @@ import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
 import {
   ask,
   clusterView,
   type NodeProcess,
   type ProcessCluster,
+  runCommand,
   SmallDisk,
   whyNoDisks,
   withCluster,

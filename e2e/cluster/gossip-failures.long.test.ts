@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { startCaucus } from "@caucus/cli/internal";
+import { startCaucus } from "@caucus/cli/testing";
 import { getJson, namesOf, startGossipCluster, viewOf, whenAll } from "./gossip-cluster.ts";
 
 const WARM_UP_MS = 30_000;

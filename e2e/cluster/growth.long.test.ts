@@ -2,8 +2,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { EXIT_CODES, type Ran, runCommand } from "@caucus/cli/internal";
-import { notReadyReasons, readLocal, withCluster, write } from "@caucus/cli/testing";
+import {
+  notReadyReasons,
+  type Ran,
+  readLocal,
+  runCommand,
+  withCluster,
+  write,
+} from "@caucus/cli/testing";
+import { EXIT_CODES } from "@caucus/cli-base";
 
 test("S2-16, S3-75: one node becomes two, the other leads, and the first leaves for good", async () => {
   await withCluster({ size: 1 }, async (cluster) => {

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
-import { setLags } from "@caucus/cli/internal";
 import {
   metric,
   type NodeProcess,
   type ProcessCluster,
   readConsistent,
+  setLags,
   write,
 } from "@caucus/cli/testing";
 import { ELECTION_TIMEOUT_MS, hangAmidWrite, type Scene, withScene } from "./lagging-members.ts";

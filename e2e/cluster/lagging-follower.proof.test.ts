@@ -4,8 +4,7 @@ import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
-import { setLags } from "@caucus/cli/internal";
-import { ask, clusterView, metric, type NodeProcess, write } from "@caucus/cli/testing";
+import { ask, clusterView, metric, type NodeProcess, setLags, write } from "@caucus/cli/testing";
 import { APIS, type Api, type Connection } from "../mixed/apis.ts";
 import { hangAmidWrite, type Scene, stallSecondsOf, withScene } from "./lagging-members.ts";
 

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { setMaxListeners } from "node:events";
 import type { TestContext } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { setLags } from "@caucus/cli/internal";
 import {
   ask,
   clusterView,
@@ -12,6 +11,7 @@ import {
   metric,
   type NodeProcess,
   RegistryCluster,
+  setLags,
 } from "@caucus/cli/testing";
 import { KNOWN_STATE_LEVEL } from "@caucus/node";
 import { createSecret } from "@caucus/security";

@@ -5,8 +5,13 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { runCommand, scratchFolder } from "@caucus/cli/internal";
-import { clusterView, RegistryCluster, withCluster } from "@caucus/cli/testing";
+import {
+  clusterView,
+  RegistryCluster,
+  runCommand,
+  scratchFolder,
+  withCluster,
+} from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { ConsulApi } from "../consul/consul-api.ts";
 

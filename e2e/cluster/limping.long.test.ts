@@ -2,11 +2,10 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventually, freePorts, startSlowLink } from "@caucus/base/testing";
-import { scaled } from "@caucus/base/testing/internal";
-import { endpointsOf } from "@caucus/cli/internal";
+import { eventually, freePorts, scaled, startSlowLink } from "@caucus/base/testing";
 import {
   clusterView,
+  endpointsOf,
   type NodeProcess,
   type ProcessCluster,
   withCluster,

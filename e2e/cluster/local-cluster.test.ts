@@ -13,8 +13,8 @@ import {
 import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { close, eventually, listen } from "@caucus/base/testing";
-import { EXIT_CODES, gone, isAlive, runCommand, startCaucus } from "@caucus/cli/internal";
-import { notReadyReasons } from "@caucus/cli/testing";
+import { gone, isAlive, notReadyReasons, runCommand, startCaucus } from "@caucus/cli/testing";
+import { EXIT_CODES } from "@caucus/cli-base";
 import { prepareLocalCluster, type TemporaryCluster } from "../examples/local-cluster.ts";
 
 function writePid({ logDir }: TemporaryCluster, name: string, pid: number): void {

@@ -4,13 +4,12 @@ import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { describe, it, type TestContext } from "node:test";
 import { promisify } from "node:util";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { runCommand } from "@caucus/cli/internal";
+import { eventually, freePorts, needs } from "@caucus/base/testing";
 import {
   ask,
   type NodeProcess,
   type ProcessCluster,
+  runCommand,
   SmallDisk,
   whyNoDisks,
   withCluster,

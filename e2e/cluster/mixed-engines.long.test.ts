@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs, SCALE, scaled } from "@caucus/base/testing/internal";
+import { eventually, needs, SCALE, scaled } from "@caucus/base/testing";
 import { metric, readLocal, withCluster, write } from "@caucus/cli/testing";
 import { haveEqualHashes, MIXED_ENGINES } from "./mixed-engines.ts";
 

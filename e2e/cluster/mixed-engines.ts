@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { eventually, needs } from "@caucus/base/testing";
 import {
   clusterView,
   type NodeProcess,

@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
-import { type NodeProcess, withCluster } from "@caucus/cli/testing";
+import { type NodeProcess, runCommand, withCluster } from "@caucus/cli/testing";
 import { openStorage } from "@caucus/storage";
 
 async function alter({ dataDirectory, label }: NodeProcess): Promise<void> {

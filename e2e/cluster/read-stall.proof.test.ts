@@ -3,15 +3,17 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { EXIT_CODES, setLags, startCaucus } from "@caucus/cli/internal";
 import {
   ask,
   metric,
   type NodeProcess,
   notReadyReasons,
   readConsistent,
+  setLags,
+  startCaucus,
   write,
 } from "@caucus/cli/testing";
+import { EXIT_CODES } from "@caucus/cli-base";
 import { APIS, type Connection } from "../mixed/apis.ts";
 import {
   ELECTION_TIMEOUT_MS,

@@ -7,10 +7,22 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
-import { eventually, freePorts, type SlowLink, startSlowLink } from "@caucus/base/testing";
-import { startSlowGossip } from "@caucus/base/testing/internal";
-import { startCaucus } from "@caucus/cli/internal";
-import { ask, clusterView, metric, NodeProcess, readConsistent, write } from "@caucus/cli/testing";
+import {
+  eventually,
+  freePorts,
+  type SlowLink,
+  startSlowGossip,
+  startSlowLink,
+} from "@caucus/base/testing";
+import {
+  ask,
+  clusterView,
+  metric,
+  NodeProcess,
+  readConsistent,
+  startCaucus,
+  write,
+} from "@caucus/cli/testing";
 import { createClient, nodeTransport } from "@caucus/client";
 import { createSecret, rootCredentials } from "@caucus/security";
 import type { PuttingClients } from "./putting-clients.ts";

@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { freePorts } from "@caucus/base/testing";
-import { EXIT_CODES, startCaucus } from "@caucus/cli/internal";
+import { startCaucus } from "@caucus/cli/testing";
+import { EXIT_CODES } from "@caucus/cli-base";
 
 interface Ran {
   readonly code: number | null;

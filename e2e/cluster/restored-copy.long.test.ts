@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { cp, rename, rm } from "node:fs/promises";
 import { test } from "node:test";
-import { EXIT_CODES } from "@caucus/cli/internal";
 import { ask, type NodeProcess, readConsistent, withCluster, write } from "@caucus/cli/testing";
+import { EXIT_CODES } from "@caucus/cli-base";
 
 test("N23: a backup of a data directory that is put back is refused, also after a change of leader", async () => {
   await withCluster({}, async (cluster) => {

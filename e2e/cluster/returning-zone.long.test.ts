@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
-import { type NodeProcess, withCluster, write } from "@caucus/cli/testing";
+import { type NodeProcess, runCommand, withCluster, write } from "@caucus/cli/testing";
 
 const WAIT_MS = 60_000;
 

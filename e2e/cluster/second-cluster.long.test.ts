@@ -7,7 +7,6 @@ import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { startCaucus } from "@caucus/cli/internal";
 import {
   ask,
   clusterView,
@@ -15,6 +14,7 @@ import {
   type NodeProcess,
   notReadyReasons,
   readConsistent,
+  startCaucus,
   withCluster,
   write,
 } from "@caucus/cli/testing";

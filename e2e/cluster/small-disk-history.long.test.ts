@@ -4,18 +4,21 @@ import { randomBytes } from "node:crypto";
 import { statSync } from "node:fs";
 import { dirname } from "node:path";
 import { describe, it } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { buildRelease, programOf, RELEASES, runCommand, whyMissing } from "@caucus/cli/internal";
+import { eventually, freePorts, needs } from "@caucus/base/testing";
 import {
   ask,
+  buildRelease,
   type Endpoint,
   metric,
   type NodeProcess,
   type ProcessCluster,
+  programOf,
+  RELEASES,
   RegistryCluster,
+  runCommand,
   SmallDisk,
   startProgram,
+  whyMissing,
   whyNoDisks,
 } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { EXIT_CODES } from "@caucus/cli/internal";
 import {
   ask,
   clusterView,
@@ -13,6 +12,7 @@ import {
   withCluster,
   write,
 } from "@caucus/cli/testing";
+import { EXIT_CODES } from "@caucus/cli-base";
 
 const KEYS = Array.from({ length: 10 }, (_, number) => `key-${number}`);
 

@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
-import { type NodeProcess, readConsistent, withCluster, write } from "@caucus/cli/testing";
+import {
+  type NodeProcess,
+  readConsistent,
+  runCommand,
+  withCluster,
+  write,
+} from "@caucus/cli/testing";
 
 async function caucus({ apiAddress }: NodeProcess, line: string) {
   const { err, out } = await runCommand([...line.split(" "), "--endpoint", apiAddress]);

@@ -4,8 +4,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
-import { RegistryCluster } from "@caucus/cli/testing";
+import { RegistryCluster, runCommand } from "@caucus/cli/testing";
 import { temporaryFolder } from "../testing/programs.ts";
 import { type CheckBody, ConsulApi } from "./consul-api.ts";
 

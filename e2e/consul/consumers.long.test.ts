@@ -4,9 +4,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { type CaucusProcess, installed, RegistryCluster, startProgram } from "@caucus/cli/testing";
+import { eventually, installed, needs } from "@caucus/base/testing";
+import { type CaucusProcess, RegistryCluster, startProgram } from "@caucus/cli/testing";
 import Consul from "consul";
 import { ConsulApi } from "./consul-api.ts";
 

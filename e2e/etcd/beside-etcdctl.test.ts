@@ -1,10 +1,8 @@
 /** `caucus` and `etcdctl` on one node. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { runCommand, startCaucus } from "@caucus/cli/internal";
-import { type CaucusProcess, startProgram } from "@caucus/cli/testing";
+import { eventually, freePorts, needs } from "@caucus/base/testing";
+import { type CaucusProcess, runCommand, startCaucus, startProgram } from "@caucus/cli/testing";
 
 const { skip } = needs("etcdctl");
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { type StartNodeOptions, startNode } from "@caucus/cli";
-import { runCommand, scratchFolder } from "@caucus/cli/internal";
+import { runCommand, scratchFolder } from "@caucus/cli/testing";
 import { authorityBundle, createSecret } from "@caucus/security";
 import { certificateFor, type HttpsOptions, requestHttps } from "@caucus/security/testing";
 import { ALL, base64, call, freeAddress, must, put } from "./moving.ts";

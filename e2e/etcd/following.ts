@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { eventually } from "@caucus/base/testing";
-import { startCaucus } from "@caucus/cli/internal";
-import type { CaucusProcess } from "@caucus/cli/testing";
+import { type CaucusProcess, startCaucus } from "@caucus/cli/testing";
 import { ALL, base64, must, put, startServing } from "./moving.ts";
 
 export function startFollowing(

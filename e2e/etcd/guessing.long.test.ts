@@ -5,7 +5,7 @@ import { type ClientHttp2Session, connect } from "node:http2";
 import { test } from "node:test";
 import { setInterval } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
-import { SteadyClock } from "@caucus/base/testing/internal";
+import { SteadyClock } from "@caucus/base/testing";
 import { clusterView } from "@caucus/cli/testing";
 import { startEtcdPort } from "../programs/etcd/etcd-port.ts";
 

@@ -6,11 +6,18 @@ import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { type Ran, runCommand, scratchFolder, startCaucus } from "@caucus/cli/internal";
-import { RegistryCluster, SmallDisk, whyNoDisks, withCluster } from "@caucus/cli/testing";
-import { EtcdDatabase } from "@caucus/etcd/internal";
-import { createSecret } from "@caucus/security";
-import { isPasswordOf } from "@caucus/security/internal";
+import {
+  type Ran,
+  RegistryCluster,
+  runCommand,
+  SmallDisk,
+  scratchFolder,
+  startCaucus,
+  whyNoDisks,
+  withCluster,
+} from "@caucus/cli/testing";
+import { EtcdDatabase } from "@caucus/etcd";
+import { createSecret, isPasswordOf } from "@caucus/security";
 import { ConsulApi } from "../consul/consul-api.ts";
 import { fill, put, startServing } from "./moving.ts";
 

@@ -5,9 +5,8 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { eventually } from "@caucus/base/testing";
-import { needs, startEtcd } from "@caucus/base/testing/internal";
-import { runCommand, scratchFolder } from "@caucus/cli/internal";
+import { eventually, needs, startEtcd } from "@caucus/base/testing";
+import { runCommand, scratchFolder } from "@caucus/cli/testing";
 import { createSecret, rootCredentials } from "@caucus/security";
 import { assertFollows, assertReportsCompaction } from "./following.ts";
 import {

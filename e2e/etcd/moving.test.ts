@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { runCommand, scratchFolder } from "@caucus/cli/internal";
+import { runCommand, scratchFolder } from "@caucus/cli/testing";
 import { assertFollows, assertReportsCompaction } from "./following.ts";
 import {
   assertFailsCleanly,

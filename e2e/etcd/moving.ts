@@ -3,8 +3,12 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { freePorts } from "@caucus/base/testing";
-import { type Ran, runCommand } from "@caucus/cli/internal";
-import { ProcessCluster, type ProcessClusterOptions } from "@caucus/cli/testing";
+import {
+  ProcessCluster,
+  type ProcessClusterOptions,
+  type Ran,
+  runCommand,
+} from "@caucus/cli/testing";
 
 interface Answer {
   readonly header: { readonly revision: string };

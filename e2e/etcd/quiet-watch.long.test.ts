@@ -1,8 +1,7 @@
 /** etcd's Go client, in `etcdctl`, waits for a quiet key and for a lock while hours pass. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { eventually, freePorts, needs } from "@caucus/base/testing";
 import { ask, type ProcessCluster, startProgram, withCluster } from "@caucus/cli/testing";
 
 /** Each SIGUSR2 lets two hours pass on the monotonic clock, by which the history ages. */

@@ -4,8 +4,7 @@ import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { startCaucus } from "@caucus/cli/internal";
-import { type CaucusProcess, startProgram } from "@caucus/cli/testing";
+import { type CaucusProcess, startCaucus, startProgram } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { freeAddress } from "./moving.ts";
 

@@ -7,7 +7,7 @@ import { gunzipSync } from "node:zlib";
 import { createSeededRng } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { startNode } from "@caucus/cli";
-import { runCommand, scratchFolder, startCaucus } from "@caucus/cli/internal";
+import { runCommand, scratchFolder, startCaucus } from "@caucus/cli/testing";
 import { createSecret, rootCredentials } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 import { ALL, base64, freeAddress, must, startServing } from "./moving.ts";

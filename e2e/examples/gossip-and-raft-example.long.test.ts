@@ -5,10 +5,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { close, eventually, freePortRow, listen } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { scratchFolder, startCaucus } from "@caucus/cli/internal";
-import { type CaucusProcess, haveVoters, startProgram } from "@caucus/cli/testing";
+import { close, eventually, freePortRow, listen, needs } from "@caucus/base/testing";
+import {
+  type CaucusProcess,
+  haveVoters,
+  scratchFolder,
+  startCaucus,
+  startProgram,
+} from "@caucus/cli/testing";
 import { shellLines, walkThrough } from "./walk-through.ts";
 
 const SCRIPT = fileURLToPath(

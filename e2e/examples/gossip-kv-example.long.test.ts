@@ -5,8 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { close, freePorts, listen } from "@caucus/base/testing";
-import { gone, isAlive, startCaucus } from "@caucus/cli/internal";
-import { startProgram } from "@caucus/cli/testing";
+import { gone, isAlive, startCaucus, startProgram } from "@caucus/cli/testing";
 import {
   getJson,
   namesOf,

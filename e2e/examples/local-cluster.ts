@@ -6,8 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@caucus/base/testing";
-import { type Ran, runCommand } from "@caucus/cli/internal";
-import { startProgram } from "@caucus/cli/testing";
+import { type Ran, runCommand, startProgram } from "@caucus/cli/testing";
 
 /** The script of `raft-cluster`. */
 export const START_SH: string = fileURLToPath(

@@ -11,8 +11,8 @@ import {
 import { describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { eventually } from "@caucus/base/testing";
-import { EXIT_CODES, gone, isAlive, runCommand } from "@caucus/cli/internal";
-import { ask, startProgram } from "@caucus/cli/testing";
+import { ask, gone, isAlive, runCommand, startProgram } from "@caucus/cli/testing";
+import { EXIT_CODES } from "@caucus/cli-base";
 import { prepareLocalCluster, START_SH, type TemporaryCluster } from "./local-cluster.ts";
 import { walkThrough } from "./walk-through.ts";
 

@@ -4,11 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { close, freePorts, listen } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { close, freePorts, listen, needs } from "@caucus/base/testing";
 import { startNode } from "@caucus/cli";
-import { scratchFolder, startCaucus } from "@caucus/cli/internal";
-import { startProgram } from "@caucus/cli/testing";
+import { scratchFolder, startCaucus, startProgram } from "@caucus/cli/testing";
 import { walkThrough } from "./walk-through.ts";
 
 const SCRIPT = fileURLToPath(

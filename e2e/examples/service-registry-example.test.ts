@@ -6,14 +6,9 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { describe, it } from "node:test";
 import { close, eventually, freePortRow, freePorts, listen } from "@caucus/base/testing";
-import {
-  EXIT_CODES,
-  NODE_SCHEMA,
-  parseOptions,
-  resolveAgentSettings,
-  startCaucus,
-} from "@caucus/cli/internal";
-import type { CaucusProcess } from "@caucus/cli/testing";
+import { type CaucusProcess, startCaucus } from "@caucus/cli/testing";
+import { EXIT_CODES, parseOptions } from "@caucus/cli-base";
+import { NODE_SCHEMA, resolveAgentSettings } from "@caucus/daemon/options";
 import { getJson, viewOf } from "../cluster/gossip-cluster.ts";
 
 type Members = Readonly<

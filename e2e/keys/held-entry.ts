@@ -3,7 +3,7 @@
  * under way, like a very large deletion, until the process gets SIGURG.
  */
 import { isMainThread } from "node:worker_threads";
-import { KvStateMachine } from "@caucus/node/internal";
+import { KvStateMachine } from "@caucus/node";
 
 const { prototype } = KvStateMachine;
 const { apply, isWorking } = prototype;

@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
 import { test } from "node:test";
-import { startCaucus } from "@caucus/cli/internal";
-import { ask, RegistryCluster } from "@caucus/cli/testing";
+import { ask, RegistryCluster, startCaucus } from "@caucus/cli/testing";
 
 const TELL_PEAK =
   "--import=data:text/javascript,process.on('exit',()=>console.error('peak',process.resourceUsage().maxRSS))";

@@ -4,8 +4,13 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { CAUCUS_BIN, startCaucus } from "@caucus/cli/internal";
-import { type Endpoint, type NodeProcess, RegistryCluster } from "@caucus/cli/testing";
+import {
+  CAUCUS_BIN,
+  type Endpoint,
+  type NodeProcess,
+  RegistryCluster,
+  startCaucus,
+} from "@caucus/cli/testing";
 import { nodeTransport } from "@caucus/client";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";

@@ -4,8 +4,7 @@ import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
-import { ask, clusterView, RegistryCluster } from "@caucus/cli/testing";
+import { ask, clusterView, RegistryCluster, runCommand } from "@caucus/cli/testing";
 import { KNOWN_STATE_LEVEL } from "@caucus/node";
 import { createSecret } from "@caucus/security";
 

@@ -1,8 +1,7 @@
 /** The cluster of one mixed trial, and the record of what went wrong in it. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { SteadyClock } from "@caucus/base/testing/internal";
+import { eventually, freePorts, SteadyClock } from "@caucus/base/testing";
 import { ask, type Endpoint, RegistryCluster, SmallDisk } from "@caucus/cli/testing";
 import { KNOWN_STATE_LEVEL } from "@caucus/node";
 import { createSecret } from "@caucus/security";

@@ -1,7 +1,7 @@
 /** A few minutes of the mixed trial. A seed makes the same choices in every run. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sampled } from "@caucus/base/testing/internal";
+import { sampled } from "@caucus/base/testing";
 import { whyNoDisks } from "@caucus/cli/testing";
 import { DISTURBANCES } from "./disturbances.ts";
 import { chooseDisturbances, runTrial } from "./trial.ts";

@@ -7,9 +7,8 @@ import { createServer } from "node:http";
 import { networkInterfaces } from "node:os";
 import { basename, join } from "node:path";
 import type { TestContext } from "node:test";
-import { eventually, freePorts, portOf } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { type CaucusProcess, installed, RegistryCluster, startProgram } from "@caucus/cli/testing";
+import { eventually, freePorts, installed, needs, portOf } from "@caucus/base/testing";
+import { type CaucusProcess, RegistryCluster, startProgram } from "@caucus/cli/testing";
 import { temporaryFolder } from "../testing/programs.ts";
 
 /** Large programs start slowly on a busy machine. Only a failing test waits this long. */

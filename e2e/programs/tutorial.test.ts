@@ -2,9 +2,8 @@
 import assert from "node:assert/strict";
 import { chmodSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { eventually, freePortRow } from "@caucus/base/testing";
-import { sampled } from "@caucus/base/testing/internal";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
+import { eventually, freePortRow, sampled } from "@caucus/base/testing";
+import { CAUCUS_BIN } from "@caucus/cli/testing";
 import { createClient } from "@caucus/client";
 import { type Stage, withPrograms } from "./stage.ts";
 

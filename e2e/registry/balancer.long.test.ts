@@ -3,8 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { eventually } from "@caucus/base/testing";
-import { TcpBalancer } from "@caucus/base/testing/internal";
+import { eventually, TcpBalancer } from "@caucus/base/testing";
 import {
   type AgentProcess,
   FAULTY_MACHINES,

@@ -7,8 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
-import { startProgram } from "@caucus/cli/testing";
+import { CAUCUS_BIN, startProgram } from "@caucus/cli/testing";
 import { authorityBundle, createSecret, issueCertificate } from "@caucus/security";
 import { type CheckBody, ConsulApi } from "../consul/consul-api.ts";
 

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { scratchFolder } from "@caucus/cli/internal";
+import { scratchFolder } from "@caucus/cli/testing";
 import { startSecured } from "../consul/acl/secured-cluster.ts";
 import { freeAddress } from "../etcd/moving.ts";
 

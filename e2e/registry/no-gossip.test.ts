@@ -5,13 +5,13 @@ import { once } from "node:events";
 import { appendFile, writeFile } from "node:fs/promises";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
 import {
   AgentProcess,
   ask,
   FAULTY_MACHINES,
   metric,
   RegistryCluster,
+  runCommand,
   setFaults,
 } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";

@@ -3,8 +3,7 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
-import { AgentProcess, ask, RegistryCluster } from "@caucus/cli/testing";
+import { AgentProcess, ask, RegistryCluster, runCommand } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { addDnsAgent, answersDuring } from "./dns-cluster.ts";
 

@@ -3,8 +3,15 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { gone, type Ran, runCommand, startCaucus } from "@caucus/cli/internal";
-import { type AgentProcess, ask, RegistryCluster } from "@caucus/cli/testing";
+import {
+  type AgentProcess,
+  ask,
+  gone,
+  type Ran,
+  RegistryCluster,
+  runCommand,
+  startCaucus,
+} from "@caucus/cli/testing";
 import { type Client, createClient, webTransport } from "@caucus/client";
 
 let cluster: RegistryCluster;

@@ -3,8 +3,7 @@ import { createSocket } from "node:dgram";
 import { writeFile } from "node:fs/promises";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { runCommand, startCaucus } from "@caucus/cli/internal";
-import { withCluster } from "@caucus/cli/testing";
+import { runCommand, startCaucus, withCluster } from "@caucus/cli/testing";
 import { createSecret, formatKeyId, rootCredentials } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 

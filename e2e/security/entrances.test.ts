@@ -4,18 +4,11 @@ import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { type TestContext, test } from "node:test";
-import {
-  encodeRelayed,
-  FLEET_FEED,
-  RELAY_METHOD,
-  RELAY_PATH,
-  RELAY_PROTOCOL,
-} from "@caucus/agent/internal";
+import { encodeRelayed, FLEET_FEED, RELAY_METHOD, RELAY_PATH, RELAY_PROTOCOL } from "@caucus/agent";
 import { CaucusError, compareTexts } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { createEtcdServer } from "@caucus/etcd";
-import { allMethods } from "@caucus/etcd/internal";
-import { GrpcConnection, requestHead } from "@caucus/grpc/internal";
+import { allMethods, createEtcdServer } from "@caucus/etcd";
+import { GrpcConnection, requestHead } from "@caucus/grpc";
 import { createHttpServer } from "@caucus/http";
 import { KNOWN_STATE_LEVEL, startNode } from "@caucus/node";
 import {
@@ -25,8 +18,7 @@ import {
   rootCredentials,
 } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
-import { Server } from "@caucus/server";
-import type { RequestContext } from "@caucus/server/internal";
+import { type RequestContext, Server } from "@caucus/server";
 
 const PROBES = [
   "/health",

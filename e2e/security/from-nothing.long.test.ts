@@ -4,8 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freePorts } from "@caucus/base/testing";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
-import { startProgram } from "@caucus/cli/testing";
+import { CAUCUS_BIN, startProgram } from "@caucus/cli/testing";
 
 const GUIDE = new URL("../../../docs/operating/security.md", import.meta.url);
 

@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { eventually, freePorts, needs } from "@caucus/base/testing";
 import { startSecuredNode } from "./secured-node.ts";
 
 test("N150: a full disk changes no right, and rights can still be revoked", async () => {

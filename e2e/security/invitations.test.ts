@@ -6,8 +6,8 @@ import { readFile, stat, writeFile } from "node:fs/promises";
 import { after, test } from "node:test";
 import { createServer } from "node:tls";
 import { eventually, portOf } from "@caucus/base/testing";
-import { acceptInvitation, runCommand } from "@caucus/cli/internal";
-import { ask, type Endpoint, ProcessCluster } from "@caucus/cli/testing";
+import { ask, type Endpoint, ProcessCluster, runCommand } from "@caucus/cli/testing";
+import { acceptInvitation } from "@caucus/daemon";
 import {
   authorityBundle,
   CLUSTER_SERVER_NAME,

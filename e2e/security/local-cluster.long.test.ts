@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freePorts } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
+import { runCommand } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 
 test("caucus cluster runs secured nodes, and leader and follower store their heads when they stop", async () => {

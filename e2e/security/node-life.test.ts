@@ -6,8 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { eventually, freePortRow, freePorts } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
-import { ask, notReadyReasons, ProcessCluster, readConsistent, write } from "@caucus/cli/testing";
+import {
+  ask,
+  notReadyReasons,
+  ProcessCluster,
+  readConsistent,
+  runCommand,
+  write,
+} from "@caucus/cli/testing";
 import { authorityBundle, type CertifiedKey, createSecret } from "@caucus/security";
 import { certificateFor, requestHttps } from "@caucus/security/testing";
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { after, test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { requestHttps } from "@caucus/security/testing";
 import type { Page } from "playwright-core";
 import { type BrowserPage, withPage } from "../client/browser-page.ts";

@@ -5,9 +5,8 @@ import { readdirSync, readFileSync, renameSync, statSync, symlinkSync } from "no
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { CAUCUS_BIN, commandLine, waitersAre } from "@caucus/cli/internal";
+import { eventually, needs } from "@caucus/base/testing";
+import { CAUCUS_BIN, commandLine, waitersAre } from "@caucus/cli/testing";
 import { authorityPin, createSecret, parseInvitation } from "@caucus/security";
 import { certificateFor, JwtIssuer, requestHttps } from "@caucus/security/testing";
 import { startSecuredNode } from "./secured-node.ts";

@@ -7,9 +7,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { runCommand } from "@caucus/cli/internal";
+import { eventually, needs } from "@caucus/base/testing";
 import {
   ask,
   clusterView,
@@ -18,6 +16,7 @@ import {
   type NodeProcess,
   type ProcessCluster,
   readConsistent,
+  runCommand,
   withCluster,
   write,
 } from "@caucus/cli/testing";

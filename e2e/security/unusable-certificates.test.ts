@@ -8,10 +8,8 @@ import { get } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { runCommand, scratchFolder } from "@caucus/cli/internal";
-import { RegistryCluster } from "@caucus/cli/testing";
+import { eventually, needs } from "@caucus/base/testing";
+import { RegistryCluster, runCommand, scratchFolder } from "@caucus/cli/testing";
 import { checkCertifiedKey, createSecret } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 

@@ -1,4 +1,4 @@
-export { needs } from "@caucus/base/testing/internal";
+export { needs } from "@caucus/base/testing";
 export { ConsulApi } from "../consul/consul-api.ts";
 export { type ConsulSettings, launchConsul } from "./consul-process.ts";
 export {

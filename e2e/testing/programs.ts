@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { needs } from "@caucus/base/testing/internal";
-import { type CaucusProcess, installed, startProgram } from "@caucus/cli/testing";
+import { installed, needs } from "@caucus/base/testing";
+import { type CaucusProcess, startProgram } from "@caucus/cli/testing";
 
 export const REPOSITORY: string = resolve(import.meta.dirname, "../../..");
 

@@ -1,7 +1,7 @@
 /** Tests paste the manual's own blocks. As at a reader's prompt, the shell itself stops at no failure. */
 import assert from "node:assert/strict";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
-import { installed } from "@caucus/cli/testing";
+import { installed } from "@caucus/base/testing";
+import { CAUCUS_BIN } from "@caucus/cli/testing";
 import { run, textOf } from "./programs.ts";
 
 /** The blocks of commands below a heading of a page in `docs`, up to the next heading. */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { sampled } from "@caucus/base/testing/internal";
+import { sampled } from "@caucus/base/testing";
 import { mutant, type Patch, patchesOf } from "../src/kernel/mutant.ts";
 import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
 

@@ -1,7 +1,7 @@
 /** Searches the model of the early commits: as it is, and without each of its conditions. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { MODEL, REMOVALS } from "./early-commit-removals.ts";
 import { type SearchOptions, search } from "./spin.ts";
 

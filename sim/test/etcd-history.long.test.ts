@@ -1,7 +1,7 @@
 /** More of etcd-history.proof.test.ts: longer delays, and every fault in every mixture of builds. */
 import { test } from "node:test";
-import { scaled } from "@caucus/base/testing/internal";
-import { LAST_RELEASE, setDelays, whyMissing } from "@caucus/cli/internal";
+import { scaled } from "@caucus/base/testing";
+import { LAST_RELEASE, setDelays, whyMissing } from "@caucus/cli/testing";
 import { checkEtcdHistory } from "./etcd-history.ts";
 import { checkMixedHistory, MIXTURES } from "./mixed-history.ts";
 import { CUT_LINKS, DELAY_MS_MAX, FAULTS, type Fault } from "./real-faults.ts";

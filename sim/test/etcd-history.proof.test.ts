@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { LAST_RELEASE, setDelays, whyMissing } from "@caucus/cli/internal";
-import { setFaults } from "@caucus/cli/testing";
+import { LAST_RELEASE, setDelays, setFaults, whyMissing } from "@caucus/cli/testing";
 import { EARLY_COMMIT_MUTANTS } from "../src/raft/early-commit-mutants.ts";
 import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
 import { checkEtcdHistory, refuteEtcdHistory, type Scene } from "./etcd-history.ts";

@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
-import { FAULTY_MACHINES, type ProcessCluster, withCluster } from "@caucus/cli/testing";
+import { CAUCUS_BIN, FAULTY_MACHINES, type ProcessCluster, withCluster } from "@caucus/cli/testing";
 import type { Client } from "@grpc/grpc-js";
 import { ClientHistory } from "../src/raft/client-history.ts";
 import { checkLinearizable } from "../src/raft/linearizability.ts";

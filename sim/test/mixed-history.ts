@@ -2,8 +2,16 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { buildRelease, CAUCUS_BIN, LAST_RELEASE, programOf, setDelays } from "@caucus/cli/internal";
-import { ask, type NodeProcess, type ProcessCluster } from "@caucus/cli/testing";
+import {
+  ask,
+  buildRelease,
+  CAUCUS_BIN,
+  LAST_RELEASE,
+  type NodeProcess,
+  type ProcessCluster,
+  programOf,
+  setDelays,
+} from "@caucus/cli/testing";
 import { checkEtcdHistory } from "./etcd-history.ts";
 import { DELAY_MS_MAX, type Fault } from "./real-faults.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
 import { test } from "node:test";
-import { scaled } from "@caucus/base/testing/internal";
+import { scaled } from "@caucus/base/testing";
 import { runMutants } from "../src/run/run-mutants.ts";
 import { sampledKinds } from "./sampled-mutants.ts";
 

@@ -1,7 +1,7 @@
 /** The patches of the mutants, and their runner. mutants.proof.test.ts runs them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TURNS } from "@caucus/base/testing/internal";
+import { TURNS } from "@caucus/base/testing";
 import { changedSince, withMutantsOf } from "../src/run/changed-mutants.ts";
 import { GOSSIP, KINDS, RAFT } from "../src/run/kinds.ts";
 import { PatchedBuild } from "../src/run/patched-build.ts";

@@ -2,7 +2,7 @@
  * Many rounds of faults that hit real processes, one or two nodes at a time, under constant load.
  */
 import { test } from "node:test";
-import { scaled } from "@caucus/base/testing/internal";
+import { scaled } from "@caucus/base/testing";
 import { withCluster } from "@caucus/cli/testing";
 import { COMPACTION, FAULTS, type Fault } from "./real-faults.ts";
 import { RealLoad } from "./real-load.ts";

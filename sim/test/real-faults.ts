@@ -1,6 +1,5 @@
 /** Faults of real processes. They leave all nodes running, but perhaps not ready yet. */
-import { setLags } from "@caucus/cli/internal";
-import { type NodeProcess, type ProcessCluster, setFaults } from "@caucus/cli/testing";
+import { type NodeProcess, type ProcessCluster, setFaults, setLags } from "@caucus/cli/testing";
 
 /** Small, so that logs are compacted and nodes that were away catch up from snapshots. */
 export const COMPACTION: readonly string[] = [

@@ -4,8 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { scaled } from "@caucus/base/testing/internal";
+import { eventually, scaled } from "@caucus/base/testing";
 import {
   ask,
   FAULTY_MACHINES,

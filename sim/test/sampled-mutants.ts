@@ -1,4 +1,4 @@
-import { type Sampling, sampled } from "@caucus/base/testing/internal";
+import { type Sampling, sampled } from "@caucus/base/testing";
 import type { SimulationKind } from "../src/kernel/simulation-kind.ts";
 import { KINDS } from "../src/run/kinds.ts";
 

@@ -11,7 +11,7 @@ import { connect, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { steadyTime } from "@caucus/base/testing";
 import { createEtcdServer } from "@caucus/etcd";
 import { createHttpServer } from "@caucus/http";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";

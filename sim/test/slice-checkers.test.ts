@@ -1,8 +1,14 @@
 /** Each checker of deletions in slices is shown steps, or answers, that break its property. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Command, type LeaderStamps, STATE_LEVEL, wrapCommand } from "@caucus/kv";
-import { encodeSliced, eventsKey } from "@caucus/kv/internal";
+import {
+  type Command,
+  encodeSliced,
+  eventsKey,
+  type LeaderStamps,
+  STATE_LEVEL,
+  wrapCommand,
+} from "@caucus/kv";
 import type { Report } from "../src/kernel/violation.ts";
 import { WholeDeletions } from "../src/nodes/checkers/whole-deletions.ts";
 import { deferralsJustified } from "../src/raft/checkers/deferrals-justified.ts";

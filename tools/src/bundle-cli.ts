@@ -18,7 +18,7 @@ const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
 const CLIENT_COMMANDS = /^\.\/commands\/(keys\/|locks\/|cluster\/(members|status)-)/;
 const NODE_COMMAND = "./commands/node/log-level-command.js";
 const BUNDLED_PACKAGES =
-  /^(eventsource-parser|@caucus\/(base(\/denied-access|\/resolve-host|\/internal\/files)?|client|cli-base\/internal(\/client|\/process)?))$/;
+  /^(eventsource-parser|@caucus\/(base(\/denied-access|\/resolve-host|\/private-files)?|client|cli-base(\/client|\/process)?))$/;
 const BASE_SOURCES = join(SOURCES, "../../../cli-base/dist/src");
 
 /** Returns how the bundle imports a module, or undefined if the module is part of the bundle. */
@@ -27,8 +27,7 @@ function importOf({ importer, kind, path, resolveDir }: OnResolveArgs): string |
   if (!path.startsWith(".")) return path;
   if (kind !== "dynamic-import") return undefined;
   // What cli-base loads on demand has a subpath of the same name.
-  if (importer.startsWith(BASE_SOURCES))
-    return `@caucus/cli-base/internal/${basename(path, ".js")}`;
+  if (importer.startsWith(BASE_SOURCES)) return `@caucus/cli-base/${basename(path, ".js")}`;
   const isClientCommand = importer === join(SOURCES, "commands.js") && CLIENT_COMMANDS.test(path);
   const isApart = importer.startsWith(SOURCES) && !isClientCommand;
   return isApart ? fromBundle(join(resolveDir, path)) : undefined;

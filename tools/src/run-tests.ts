@@ -4,7 +4,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { TURNS } from "@caucus/base/testing/internal";
+import { TURNS } from "@caucus/base/testing";
 import { runWithOnlyLoopback } from "./only-loopback.ts";
 import { Pieces } from "./pieces.ts";
 import { listFiles } from "./source-tree.ts";

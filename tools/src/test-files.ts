@@ -1,6 +1,6 @@
 /** Which test files a run takes, and how they are shared among processes. */
 import { parseArgs } from "node:util";
-import { TURNS } from "@caucus/base/testing/internal";
+import { TURNS } from "@caucus/base/testing";
 
 /** `short` is `npm test`, and each other suite is `npm run test:SUITE`. */
 export type Suite = "short" | "e2e" | "programs" | "proof" | "long";

@@ -7,7 +7,7 @@ import { sourceOf } from "./test-files.ts";
 
 const SLOWEST_SHOWN = 10;
 const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo) (\d+)$/;
-/** The reasons that `needs` of `@caucus/base/testing/internal` gives for a skip. */
+/** The reasons that `needs` of `@caucus/base/testing` gives for a skip. */
 const UNMET_NEED = /^not (installed|available)/;
 /** What `reportFailure` of a cluster of processes prints. */
 const KEPT_LOGS = /^The logs and records of the failed test are kept in .*/gm;

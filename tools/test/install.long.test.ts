@@ -8,8 +8,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { eventually, freePortRow, freePorts } from "@caucus/base/testing";
-import { bundlesIn, bundleTrace } from "@caucus/base/testing/internal";
+import { bundlesIn, bundleTrace, eventually, freePortRow, freePorts } from "@caucus/base/testing";
 import { assertExamplesWork, exampleOf, node, ROOT } from "./documented-imports.ts";
 
 const URL = `git+${pathToFileURL(ROOT)}`;

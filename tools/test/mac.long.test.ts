@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { prepareMac, removeRocksBuild, runOnMac } from "./mac/imitation.ts";
 
 const ROOT = resolve(import.meta.dirname, "../../..");
 const NAMED = ["Linux", "/proc", "/dev/full", "127.0.0.2", "strace", "unshare", "rocksdb", "lmdb"];
 const PRINT_NEEDS = `node --input-type=module -e '
-  import { needs } from "@caucus/base/testing/internal";
+  import { needs } from "@caucus/base/testing";
   console.log(process.platform, needs(...${JSON.stringify(NAMED)}).skip)'`;
 const WRITE_AND_READ = `npm start &
   ask() { curl -sSf --retry 300 --retry-delay 1 --retry-all-errors "$@" 2>/dev/null; }

@@ -1,5 +1,5 @@
 /**
- * Installs the packages in an outside project, as npm would publish them: strict TypeScript finds
+ * Installs the client's packages in an outside project, as npm would publish them: strict TypeScript finds
  * their types, and the example in each README runs.
  */
 import assert from "node:assert/strict";
@@ -19,15 +19,13 @@ import { dirname, join, resolve } from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { publishedPackages } from "../src/release/published-packages.ts";
-import { stagePackage } from "../src/release/stage-package.ts";
+import { PUBLISHED as folders, stagePackage } from "../src/release/stage-package.ts";
 
 const ROOT = resolve(import.meta.dirname, "../../..");
 const REPOSITORY = "https://git.example/caucus";
 
 const project = mkdtempSync(join(tmpdir(), "caucus-stranger-"));
 const modules = join(project, "node_modules");
-const folders = publishedPackages(ROOT);
 
 /** Where packages/x is installed as `@caucus/x`. */
 const installed = (folder: string): string => join(modules, "@caucus", folder.slice(9));
@@ -80,17 +78,14 @@ test("strict TypeScript takes every entry point, its declarations, and the examp
   assert.equal(stdout, "");
 });
 
-for (const folder of ["packages/base", "packages/chitchat"]) {
-  test(`the example in the README of ${folder} runs`, async () => {
-    const [port] = await freePorts(1);
-    await run(["--eval", exampleOf(folder).replaceAll("127.0.0.1:10001", `127.0.0.1:${port}`)]);
-  });
-}
+test("the example in the README of packages/base runs", async () => {
+  await run(["--eval", exampleOf("packages/base")]);
+});
 
-test("the example in the README of packages/client runs against a node of packages/cli", async () => {
+test("the example in the README of packages/client runs against a node", async () => {
   const [port] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
-  const caucus = join(installed("packages/cli"), "bin/caucus.js");
+  const caucus = join(ROOT, "bin/caucus.js");
   const options = ["--id", "1", "--listen", address, "--bootstrap", "--storage", "memory"];
   const node = spawn(process.execPath, [caucus, "node", ...options, "--gossip-look-ms", "0"], {
     cwd: project,

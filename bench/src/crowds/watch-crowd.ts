@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CallError, type CallStream, STATUS_CODES, statusIn } from "@caucus/grpc/internal";
+import { CallError, type CallStream, STATUS_CODES, statusIn } from "@caucus/grpc";
 import {
   checkPairs,
   latestRevision,

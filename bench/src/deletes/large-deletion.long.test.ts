@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { scaled } from "@caucus/base/testing/internal";
+import { scaled } from "@caucus/base/testing";
 import { withCluster } from "@caucus/cli/testing";
 import { DELETED_KEYS_MAX, LEASE_KEYS_MAX, RANGE_KEY_BYTES_MAX } from "@caucus/kv";
 import { type Deletion, measureDeletion } from "./large-deletion.ts";

@@ -1,5 +1,5 @@
 import { connect, type Socket } from "node:net";
-import { requestHead } from "@caucus/grpc/internal";
+import { requestHead } from "@caucus/grpc";
 import {
   ACK,
   DATA,

@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { type CallStream, GrpcConnection, requestHead, unaryCall } from "@caucus/grpc/internal";
+import { type CallStream, GrpcConnection, requestHead, unaryCall } from "@caucus/grpc";
 import { message } from "./etcd-calls.ts";
 import { Fields } from "./fields.ts";
 

@@ -4,7 +4,7 @@ import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { startCaucus } from "@caucus/cli/internal";
+import { startCaucus } from "@caucus/cli/testing";
 import { grouped, portOf } from "../lists/lists-bench.ts";
 import { readCount } from "../product/product-options.ts";
 import { quiet } from "../product/rounds.ts";

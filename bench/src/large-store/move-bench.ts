@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { runCommand, startCaucus } from "@caucus/cli/internal";
+import { runCommand, startCaucus } from "@caucus/cli/testing";
 import { checkPairs, list, numbered, type Pair, put } from "../etcd-client/checked-calls.ts";
 import { KvClient } from "../etcd-client/kv-client.ts";
 import { grouped, portOf } from "../lists/lists-bench.ts";

@@ -1,7 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Agent, createAgent, FleetReader, RegistryLink } from "@caucus/agent/internal";
-import { FEED_START, type FeedPosition } from "@caucus/registry";
-import { FLEET_RENEW_EVERY_MS, metaOfFacts, nodeNameOf } from "@caucus/registry/internal";
+import { type Agent, createAgent, FleetReader, RegistryLink } from "@caucus/agent";
+import {
+  FEED_START,
+  type FeedPosition,
+  FLEET_RENEW_EVERY_MS,
+  metaOfFacts,
+  nodeNameOf,
+} from "@caucus/registry";
 import type { NodeSecurity } from "@caucus/security";
 
 /** Older than any version of the rights, so a member answers at once. */

@@ -1,7 +1,7 @@
 /** Three real members, and as many simulated agents as a number of instances needs. */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RegistryLink } from "@caucus/agent/internal";
+import type { RegistryLink } from "@caucus/agent";
 import { eventually } from "@caucus/base/testing";
 import { clusterView, metric, RegistryCluster } from "@caucus/cli/testing";
 import { type Catalog, REGISTRY_LIMITS, type Registry } from "@caucus/registry";

@@ -1,7 +1,6 @@
 /** `npm run bench -- registry`: the service registry, beside Consul if that is installed. */
 import { parseArgs } from "node:util";
-import { eventually } from "@caucus/base/testing";
-import { installed } from "@caucus/cli/testing";
+import { eventually, installed } from "@caucus/base/testing";
 import { usageError } from "../product/product-options.ts";
 import { medianOf } from "../report/median.ts";
 import { printTable } from "../report/print-table.ts";

@@ -1,6 +1,6 @@
 /** Agents of the service registry within this process. They reach real members as real agents do. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { createAgent, RegistryLink } from "@caucus/agent/internal";
+import { createAgent, RegistryLink } from "@caucus/agent";
 import { silentLogger } from "@caucus/base";
 import type { GossipedNode } from "@caucus/node";
 import {
@@ -8,9 +8,10 @@ import {
   newCheck,
   newRegistration,
   type Registration,
+  Registry,
   type RegistryCommand,
+  type Timers,
 } from "@caucus/registry";
-import { Registry, type Timers } from "@caucus/registry/simulation";
 
 const RENEW_EVERY_MS = 1_000;
 const SERVICES = 100;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { installed } from "@caucus/cli/testing";
+import { installed } from "@caucus/base/testing";
 import { KvClient } from "../etcd-client/kv-client.ts";
 import { readCount, usageError } from "../product/product-options.ts";
 import {

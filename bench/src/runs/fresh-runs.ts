@@ -1,6 +1,6 @@
 /** Measures fresh processes of two systems in turn, and prints the medians of their runs. */
 import { etcdVersion } from "@caucus/base/testing";
-import { CallError } from "@caucus/grpc/internal";
+import { CallError } from "@caucus/grpc";
 import { readCount, usageError } from "../product/product-options.ts";
 import { medianOf } from "../report/median.ts";
 import { printTable } from "../report/print-table.ts";

@@ -1,8 +1,7 @@
 /** The same delay between the members of any system. Clients stay beside their members. */
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
-import { close, portOf, startSlowLink } from "@caucus/base/testing";
-import { startSlowGossip } from "@caucus/base/testing/internal";
+import { close, portOf, startSlowGossip, startSlowLink } from "@caucus/base/testing";
 import { medianOf } from "../report/median.ts";
 
 const ECHOES = 21;

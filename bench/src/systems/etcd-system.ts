@@ -2,13 +2,14 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { eventually, freePorts } from "@caucus/base/testing";
 import {
   type EtcdMember,
   type EtcdProcess,
   etcdIdentity,
+  eventually,
+  freePorts,
   launchEtcd,
-} from "@caucus/base/testing/internal";
+} from "@caucus/base/testing";
 import { KEYS_PER_REQUEST } from "../load/write-keys.ts";
 import { startDistance } from "./distance.ts";
 import type { Requests, System } from "./system.ts";

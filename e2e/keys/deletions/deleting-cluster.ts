@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
 import {
   ask,
+  CAUCUS_BIN,
   type Endpoint,
   metric,
   type NodeProcess,

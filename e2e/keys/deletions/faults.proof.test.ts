@@ -3,11 +3,15 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs, sampled } from "@caucus/base/testing/internal";
-import { runCommand } from "@caucus/cli/internal";
-import { ask, metric, type NodeProcess, type ProcessCluster } from "@caucus/cli/testing";
-import { EtcdDatabase } from "@caucus/etcd/internal";
+import { eventually, needs, sampled } from "@caucus/base/testing";
+import {
+  ask,
+  metric,
+  type NodeProcess,
+  type ProcessCluster,
+  runCommand,
+} from "@caucus/cli/testing";
+import { EtcdDatabase } from "@caucus/etcd";
 import { revisionAt } from "../../mixed/disturbances.ts";
 import { run } from "../../testing/programs.ts";
 import {

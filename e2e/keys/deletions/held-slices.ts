@@ -5,7 +5,7 @@
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { decodeCommand } from "@caucus/kv";
-import { WriteRouter } from "@caucus/node/internal";
+import { WriteRouter } from "@caucus/node";
 
 const LOOK_EVERY_MS = 20;
 const folder = join(process.argv[process.argv.indexOf("--data-dir") + 1] ?? "", "..");

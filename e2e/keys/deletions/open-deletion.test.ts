@@ -1,10 +1,8 @@
 /** What the clients of all three APIs see of a deletion that is held open on real members. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { sampled } from "@caucus/base/testing/internal";
-import { runCommand } from "@caucus/cli/internal";
-import { type Endpoint, metric, type NodeProcess } from "@caucus/cli/testing";
+import { eventually, sampled } from "@caucus/base/testing";
+import { type Endpoint, metric, type NodeProcess, runCommand } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { Etcd3, type IWatchRequest } from "etcd3";
 import { ConsulApi } from "../../consul/consul-api.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
+import { runCommand } from "@caucus/cli/testing";
 import { ConsulApi } from "../../consul/consul-api.ts";
 import { call, type Stage, withPrograms } from "../stage.ts";
 import { initialize, startVault } from "../vault.ts";

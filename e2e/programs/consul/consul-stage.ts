@@ -1,7 +1,6 @@
 /** Three members and an agent for the programs that were written for Consul, plain or with a secret. */
 import { join } from "node:path";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { sampled } from "@caucus/base/testing/internal";
+import { eventually, freePorts, sampled } from "@caucus/base/testing";
 import { type CaucusProcess, RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { type Secured, startSecured } from "../../consul/acl/secured-cluster.ts";

@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { sampled } from "@caucus/base/testing/internal";
+import { eventually, sampled } from "@caucus/base/testing";
 import {
   type Endpoint,
   FAULTY_MACHINES,

@@ -5,7 +5,7 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { CAUCUS_BIN, runCommand } from "@caucus/cli/internal";
+import { CAUCUS_BIN, runCommand } from "@caucus/cli/testing";
 import { ConsulApi } from "../../consul/consul-api.ts";
 import { call, START_MS_MAX, type Stage, stop, withPrograms } from "../stage.ts";
 import { initialize, startVault } from "../vault.ts";

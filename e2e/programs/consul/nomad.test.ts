@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { chown } from "node:fs/promises";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { installed } from "@caucus/cli/testing";
+import { eventually, freePorts, installed } from "@caucus/base/testing";
 import { call, START_MS_MAX, type Stage, withPrograms } from "../stage.ts";
 import { startAsConsul, startWithAcls } from "./consul-stage.ts";
 

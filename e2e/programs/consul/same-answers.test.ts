@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { scaled } from "@caucus/base/testing/internal";
+import { scaled } from "@caucus/base/testing";
 import { ConsulApi } from "../../consul/consul-api.ts";
 import { firstDifference, play, RECORDED, randomCalls } from "../../consul/random-calls.ts";
 import { withPrograms } from "../stage.ts";

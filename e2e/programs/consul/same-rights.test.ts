@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { scaled } from "@caucus/base/testing/internal";
+import { eventually, scaled } from "@caucus/base/testing";
 import {
   firstUnmeantDifference,
   OWN_NODE,

@@ -2,9 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { installed } from "@caucus/cli/testing";
+import { eventually, installed, needs } from "@caucus/base/testing";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 
 export const NEEDS_CHROMIUM: { readonly skip: string | false } = needs("chromium");

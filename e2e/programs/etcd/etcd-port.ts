@@ -3,8 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { freePorts } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
-import { ProcessCluster } from "@caucus/cli/testing";
+import { ProcessCluster, runCommand } from "@caucus/cli/testing";
 import { createSecret, rootCredentials } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 

@@ -1,8 +1,7 @@
 /** Some commands of etcdctl put an endpoint into `:authority` as it was given, with its scheme. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { sampled } from "@caucus/base/testing/internal";
+import { eventually, sampled } from "@caucus/base/testing";
 import type { CaucusProcess } from "@caucus/cli/testing";
 import { outputOf } from "../../testing/programs.ts";
 import { type Stage, stop, withPrograms } from "../stage.ts";

@@ -1,8 +1,8 @@
 /** Machines for kubeadm. Each has its own /etc, /var/lib, /root and loopback, and a link only to the others. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { CAUCUS_BIN } from "@caucus/cli/internal";
-import { type CaucusProcess, installed } from "@caucus/cli/testing";
+import { installed } from "@caucus/base/testing";
+import { CAUCUS_BIN, type CaucusProcess } from "@caucus/cli/testing";
 import { run } from "../../testing/programs.ts";
 import { type Stage, stop } from "../stage.ts";
 

@@ -5,7 +5,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { compareTexts } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { runCommand } from "@caucus/cli/internal";
+import { runCommand } from "@caucus/cli/testing";
 import { runRecipe } from "../../testing/recipes.ts";
 import type { Example } from "../example.ts";
 import { START_MS_MAX, type Stage } from "../stage.ts";

@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { scaled } from "@caucus/base/testing/internal";
+import { eventually, freePorts, scaled } from "@caucus/base/testing";
 import { ask, type Endpoint, metric } from "@caucus/cli/testing";
 import { OPEN_REVISION } from "../../keys/deletions/deleting-cluster.ts";
 import { outputOf } from "../../testing/programs.ts";

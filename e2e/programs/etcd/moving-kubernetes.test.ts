@@ -2,9 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { startEtcd } from "@caucus/base/testing/internal";
-import { runCommand } from "@caucus/cli/internal";
+import { eventually, freePorts, startEtcd } from "@caucus/base/testing";
+import { runCommand } from "@caucus/cli/testing";
 import { finish, hasSaid, startFollowing } from "../../etcd/following.ts";
 import { freeAddress } from "../../etcd/moving.ts";
 import {

@@ -3,9 +3,8 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { startEtcd } from "@caucus/base/testing/internal";
-import { type Ran, runCommand } from "@caucus/cli/internal";
+import { eventually, freePorts, startEtcd } from "@caucus/base/testing";
+import { type Ran, runCommand } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import {
   base64,

@@ -1,7 +1,7 @@
 /** Random requests for every route of the three APIs. A field gets its values by its name. */
 import { readFileSync } from "node:fs";
 import { createSeededRng, nextInteger } from "@caucus/base";
-import { allMethods } from "@caucus/etcd/internal";
+import { allMethods } from "@caucus/etcd";
 
 export interface Request {
   /** The method and the path, as the table of its API has them. */

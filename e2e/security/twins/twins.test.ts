@@ -1,7 +1,7 @@
 /** `SEED` and `ROUNDS` choose other requests. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { scaled } from "@caucus/base/testing/internal";
+import { scaled } from "@caucus/base/testing";
 import { RandomRequests, type Request } from "./random-requests.ts";
 import { CALLERS, startTwin } from "./twin.ts";
 

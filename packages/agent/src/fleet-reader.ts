@@ -1,6 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { FEED_CURSOR, type FeedPosition } from "@caucus/registry";
-import { decodeSharedPage, type SharedPage } from "@caucus/registry/internal";
+import {
+  decodeSharedPage,
+  FEED_CURSOR,
+  type FeedPosition,
+  type SharedPage,
+} from "@caucus/registry";
 import type { Agent } from "./agent.ts";
 import { CLUSTER_HEADER } from "./members/forwarded-headers.ts";
 import { FLEET_FEED } from "./members/relay-messages.ts";

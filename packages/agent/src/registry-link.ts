@@ -9,8 +9,8 @@ import {
   type FeedPosition,
   type GrantsAnswer,
   type RegistryCommand,
+  unpacked,
 } from "@caucus/registry";
-import { unpacked } from "@caucus/registry/internal";
 import type { Agent } from "./agent.ts";
 import { FleetReader } from "./fleet-reader.ts";
 

@@ -2,8 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, type Logger } from "@caucus/base";
 import { commandError, type Hold, NO_CREDENTIAL, type RequiredPermission } from "@caucus/node";
-import type { GrantsAnswer } from "@caucus/registry";
-import { aclIn } from "@caucus/registry/internal";
+import { aclIn, type GrantsAnswer } from "@caucus/registry";
 import { identityOf, type NodeSecurity } from "@caucus/security";
 import type { MemberCalls } from "./members/member-calls.ts";
 

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import type { GossipedNode } from "@caucus/node";
-import { createAgent } from "../src/internal.ts";
+import { createAgent } from "../src/index.ts";
 
 const AVOIDED_MS = 10_000;
 

@@ -4,10 +4,9 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { describe, it, type TestContext } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { TcpBalancer } from "@caucus/base/testing/internal";
-import { type CallStream, GrpcConnection } from "@caucus/grpc/internal";
-import { createAgent, decodeRelayedRequest, encodeRelayed } from "../src/internal.ts";
+import { eventually, TcpBalancer } from "@caucus/base/testing";
+import { type CallStream, GrpcConnection } from "@caucus/grpc";
+import { createAgent, decodeRelayedRequest, encodeRelayed } from "../src/index.ts";
 
 const SWITCH = "HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: x\r\n\r\n";
 

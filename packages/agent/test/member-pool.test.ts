@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { GossipedNode } from "@caucus/node";
-import { createAgent } from "../src/internal.ts";
+import { createAgent } from "../src/index.ts";
 
 function node(label: number, state: GossipedNode["state"]) {
   const apiAddress = `127.0.0.1:${label}`;

@@ -1,7 +1,8 @@
 /** The HTTP API of Caucus as JSON schemas, and the types that follow from them. */
-export type { AdminBodies, ChangedBody } from "./admin.ts";
 export {
+  type AdminBodies,
   addLearnerSchema,
+  type ChangedBody,
   changeMembershipSchema,
   compactSchema,
   demoteSchema,
@@ -36,38 +37,49 @@ export {
 } from "./auth.ts";
 export { backupSchema, backupStatusSchema } from "./backup.ts";
 export { changesSchema, revisionAtSchema } from "./changes.ts";
-export type { ClusterBody, MemberBody, SummaryBody } from "./cluster.ts";
-export { clusterSchema, explainSchema, rootSchema } from "./cluster.ts";
-export type { ClusterEventBody } from "./events.ts";
-export { clusterEventSchema, eventsSchema } from "./events.ts";
+export {
+  type ClusterBody,
+  clusterSchema,
+  explainSchema,
+  type MemberBody,
+  rootSchema,
+  type SummaryBody,
+} from "./cluster.ts";
+export { type ClusterEventBody, clusterEventSchema, eventsSchema } from "./events.ts";
 export type { FromSchema } from "./from-schema.ts";
 export { gossipStateSchema } from "./gossip-state.ts";
-export type { HealthBody } from "./health.ts";
-export { healthSchema, leaderSchema, livezSchema, readyzSchema } from "./health.ts";
-export type { HistoryBody } from "./history.ts";
-export { compactHistorySchema, retentionSchema, setRetentionSchema } from "./history.ts";
-export type { KeyBody } from "./keys.ts";
-export { deleteKeySchema, getKeySchema, putKeySchema } from "./keys.ts";
-export type {
-  Consistency,
-  DeleteBody,
-  ListBody,
-  ListEntryBody,
-  ListQuery,
-  RecordBody,
-  StoredBody,
-  WriteBody,
-  WriteQuery,
-} from "./kv.ts";
 export {
+  type HealthBody,
+  healthSchema,
+  leaderSchema,
+  livezSchema,
+  readyzSchema,
+} from "./health.ts";
+export {
+  compactHistorySchema,
+  type HistoryBody,
+  retentionSchema,
+  setRetentionSchema,
+} from "./history.ts";
+export { deleteKeySchema, getKeySchema, type KeyBody, putKeySchema } from "./keys.ts";
+export {
+  type Consistency,
+  type DeleteBody,
   deleteSchema,
   LIST_LIMIT_DEFAULT,
   LIST_LIMIT_MAX,
+  type ListBody,
+  type ListEntryBody,
+  type ListQuery,
   listSchema,
+  type RecordBody,
   readBodySchema,
   readPathSchema,
   readQuerySchema,
   STALE_MS_MAX,
+  type StoredBody,
+  type WriteBody,
+  type WriteQuery,
   writeSchema,
 } from "./kv.ts";
 export {
@@ -79,21 +91,26 @@ export {
   showLeaseSchema,
 } from "./leases.ts";
 export { listThrottlesSchema, setThrottleSchema, topSchema, usageSchema } from "./load.ts";
-export type { ClaimBody, LockKind } from "./locks.ts";
 export {
   acquireSchema,
+  type ClaimBody,
   claimSchema,
+  type LockKind,
   proclaimSchema,
   releaseSchema,
   showLockSchema,
 } from "./locks.ts";
 export { type LogLevelBody, logLevelSchema, setLogLevelSchema } from "./log-level.ts";
-export type { KnownMemberBody } from "./members.ts";
-export { membersSchema } from "./members.ts";
-export type { MetricsBody, RaftClusterMetrics, RaftKeyValueMetrics } from "./metrics.ts";
-export { chosenMetricsSchema, metricsSchema, prometheusSchema } from "./metrics.ts";
-export type { ProblemBody } from "./problem.ts";
-export { PROBLEM_TYPE, problemResponses } from "./problem.ts";
+export { type KnownMemberBody, membersSchema } from "./members.ts";
+export {
+  chosenMetricsSchema,
+  type MetricsBody,
+  metricsSchema,
+  prometheusSchema,
+  type RaftClusterMetrics,
+  type RaftKeyValueMetrics,
+} from "./metrics.ts";
+export { PROBLEM_TYPE, type ProblemBody, problemResponses } from "./problem.ts";
 export {
   registryCommandSchema,
   registryFeedSchema,
@@ -141,28 +158,31 @@ export type {
   ServiceBody,
 } from "./services-parts.ts";
 export { closeSessionSchema, openSessionSchema } from "./sessions.ts";
-export type {
-  RenewedLeaseBody,
-  SocketAcquireBody,
-  SocketAnswer,
-  SocketRequest,
-  SocketWatchBody,
-} from "./socket.ts";
 export {
   RENEWED_PER_MESSAGE_MAX,
+  type RenewedLeaseBody,
   SOCKET_ID_CHARACTERS_MAX,
+  type SocketAcquireBody,
+  type SocketAnswer,
+  type SocketRequest,
+  type SocketWatchBody,
   socketMessageSchema,
   socketRequestSchemas,
   socketSchema,
 } from "./socket.ts";
-export type {
-  TxnAnswerBody,
-  TxnBody,
-  TxnConditionBody,
-  TxnOperationBody,
-  TxnRecordBody,
-  TxnResultBody,
+export {
+  type TxnAnswerBody,
+  type TxnBody,
+  type TxnConditionBody,
+  type TxnOperationBody,
+  type TxnRecordBody,
+  type TxnResultBody,
+  txnSchema,
 } from "./txn.ts";
-export { txnSchema } from "./txn.ts";
-export type { WatchEventBody, WatchMessageBody, WatchQuery } from "./watch.ts";
-export { watchMessageSchema, watchSchema } from "./watch.ts";
+export {
+  type WatchEventBody,
+  type WatchMessageBody,
+  type WatchQuery,
+  watchMessageSchema,
+  watchSchema,
+} from "./watch.ts";

@@ -110,7 +110,7 @@ export class ConnectionRoom<T extends Occupant> {
     return this.#places.delete(occupant);
   }
 
-  /** @internal If no connection is idle, a newcomer replaces a preemptible one, although it is busy. */
+  /** If no connection is idle, a newcomer replaces a preemptible one, although it is busy. */
   setPreemptible(occupant: T, isPreemptible: boolean): void {
     if (isPreemptible && this.has(occupant)) this.#preemptible.add(occupant);
     else this.#preemptible.delete(occupant);

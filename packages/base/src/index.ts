@@ -1,39 +1,78 @@
-export type { Address } from "./address.ts";
-export { compareAddresses, formatAddress, parseAddress } from "./address.ts";
+export { type Address, compareAddresses, formatAddress, parseAddress } from "./address.ts";
 export { apiJson } from "./api-json.ts";
 export { assert, assertNever, InvariantViolation } from "./assert.ts";
 export { BoundedQueue } from "./bounded-queue.ts";
 export { ByteBudget } from "./byte-budget.ts";
 export { ByteReader, DecodeError, utf8At } from "./byte-reader.ts";
 export { ByteWriter, encodeUtf8 } from "./byte-writer.ts";
-export type { CaucusErrorOptions, ErrorCode, WriteFailure } from "./caucus-error.ts";
-export { CaucusError, isErrorCode } from "./caucus-error.ts";
+export {
+  CaucusError,
+  type CaucusErrorOptions,
+  type ErrorCode,
+  isErrorCode,
+  type WriteFailure,
+} from "./caucus-error.ts";
 export { crc32 } from "./checksum.ts";
 export type { Clock } from "./clock.ts";
-export type { Occupant, RoomCounts, RoomOptions } from "./connection-room.ts";
-export { ConnectionRoom } from "./connection-room.ts";
-export type { ErrorReason } from "./error-reason.ts";
-export { ERROR_REASONS, isErrorReason } from "./error-reason.ts";
+export { ConnectionRoom, type RoomCounts } from "./connection-room.ts";
+export { isFlagOfLock } from "./consul-flags.ts";
+export { areEqualBytes } from "./equal-bytes.ts";
+export { ERROR_REASONS, type ErrorReason, isErrorReason } from "./error-reason.ts";
+export {
+  isOfBolt,
+  otherThanAuditLog,
+  otherThanBinary,
+  SIGNATURE_BYTES,
+} from "./file-signatures.ts";
 export { HostCache } from "./host-cache.ts";
+export { everySecond, untilMultipleMs } from "./housekeeping.ts";
 export { formatIp, isLoopback, parseIp } from "./ip-address.ts";
 export { listenError, listenFailureText } from "./listen-error.ts";
-export type { LogFields, Logger, LogLevel, LogLevelSwitch } from "./logger.ts";
-export { LOG_LEVELS, silentLogger } from "./logger.ts";
+export {
+  LOG_LEVELS,
+  type LogFields,
+  type Logger,
+  type LogLevel,
+  type LogLevelSwitch,
+  silentLogger,
+} from "./logger.ts";
+export { noteLag, takeLags } from "./loop-lag.ts";
+export {
+  extraCacheBytes,
+  FULL_MEMORY_MB,
+  MEMORY,
+  MEMORY_MB_MIN,
+  type MemoryPart,
+  type MemorySizes,
+  memorySizes,
+  READER_BYTES,
+  READER_YOUNG_GENERATION_MB,
+  setMemory,
+} from "./memory-sizes.ts";
 export { putNewest } from "./newest-entries.ts";
-export type { NumberDeclaration, NumberOptions, NumberRange, Partially } from "./options.ts";
 export {
   defaultsOf,
   isInRange,
+  type NumberDeclaration,
+  type NumberOptions,
+  type NumberRange,
   numberOption,
   OptionProblems,
+  type Partially,
   pickDeclared,
   rangeText,
 } from "./options.ts";
-export { holdsSecret, printable, withoutSecrets } from "./printable.ts";
-export type { Rng } from "./rng.ts";
-export { createSeededRng, nextInteger } from "./rng.ts";
+export { partitionPoint } from "./partition-point.ts";
+export { peek } from "./peek.ts";
+export { isHost, placeIn, whyUnserved } from "./places.ts";
+export { holdsSecret, printable, terminalText, withoutSecrets } from "./printable.ts";
+export { createSeededRng, nextInteger, type Rng } from "./rng.ts";
+export { Semaphore } from "./semaphore.ts";
+export { shellWord } from "./shell-word.ts";
 export { SlabPool } from "./slab-pool.ts";
 export { finishSteps, type Steps, takeSteps } from "./steps.ts";
 export { compareTexts, latin1, lowerBound } from "./text-order.ts";
 export { decodeLines, decodeText } from "./text-reader.ts";
+export { TickBudget } from "./tick-budget.ts";
 export { type Allowance, TokenBucket, TokenBuckets } from "./token-bucket.ts";
+export { parseU64 } from "./unsigned.ts";

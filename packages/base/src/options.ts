@@ -16,12 +16,11 @@ export interface NumberRange {
 
 export interface NumberDeclaration extends NumberRange {
   readonly default: number;
-  /** @internal The help of the flag of `caucus node` that sets this number. */
+  /** The help of the flag of `caucus node` that sets this number. */
   readonly doc?: string;
 }
 
 interface Documented {
-  /** @internal */
   readonly doc: string;
 }
 

@@ -1,12 +1,13 @@
 export { aesGcm } from "./aes-gcm.ts";
-export type { ChitchatConfig, ChitchatRuleOptions } from "./core/chitchat-config.ts";
-export { CHITCHAT_DEFAULTS } from "./core/chitchat-config.ts";
-export type { ChitchatId } from "./core/chitchat-id.ts";
-export { chitchatIdKey, compareChitchatIds } from "./core/chitchat-id.ts";
+export {
+  CHITCHAT_DEFAULTS,
+  type ChitchatConfig,
+  type ChitchatRuleOptions,
+} from "./core/chitchat-config.ts";
+export { type ChitchatId, chitchatIdKey, compareChitchatIds } from "./core/chitchat-id.ts";
 export type { KeyStatus, KeyValueUpdate } from "./core/delta.ts";
 export type { GossipEvent } from "./core/gossip-event.ts";
-export type { GossipNodeOptions, HandleOutcome } from "./core/gossip-node.ts";
-export { GossipNode } from "./core/gossip-node.ts";
+export { GossipNode, type GossipNodeOptions, type HandleOutcome } from "./core/gossip-node.ts";
 export { LEFT_KEY } from "./core/key-rules.ts";
 export type { ReadonlyNodeState, VersionedValue } from "./core/node-state.ts";
 export type { NodeStateUpdate, NodeStateUpdateOutcome } from "./core/node-state-update.ts";
@@ -14,12 +15,18 @@ export type { OtherCluster } from "./core/other-clusters.ts";
 export type { KeyMismatch } from "./core/seal/key-mismatches.ts";
 export type { SealRefusal, SealStats } from "./core/seal/seal.ts";
 export type { SealCrypto, SealKey, SealOptions, SessionCipher } from "./core/seal/seal-options.ts";
-export type { SocketAddress } from "./core/socket-address.ts";
-export { formatSocketAddress, parseSocketAddress } from "./core/socket-address.ts";
-export type { ClusterStateSnapshot, IdSnapshot, NodeStateSnapshot } from "./core/state-snapshot.ts";
-export { stringifySnapshot } from "./core/state-snapshot.ts";
-export type { MembershipEvent } from "./driver/chitchat.ts";
-export { Chitchat, createChitchat } from "./driver/chitchat.ts";
+export {
+  formatSocketAddress,
+  parseSocketAddress,
+  type SocketAddress,
+} from "./core/socket-address.ts";
+export {
+  type ClusterStateSnapshot,
+  type IdSnapshot,
+  type NodeStateSnapshot,
+  stringifySnapshot,
+} from "./core/state-snapshot.ts";
+export { Chitchat, createChitchat, type MembershipEvent } from "./driver/chitchat.ts";
 export type { ChitchatOptions } from "./driver/chitchat-options.ts";
 export type { ChitchatStats } from "./driver/chitchat-stats.ts";
 export type { KeyChange, KeyListener } from "./driver/key-listeners.ts";

@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng, silentLogger } from "@caucus/base";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { eventually, needs } from "@caucus/base/testing";
 import type { SocketAddress } from "../src/core/socket-address.ts";
 import { type Chitchat, createChitchat } from "../src/driver/chitchat.ts";
 import type { DatagramTransport, GossipTimers } from "../src/driver/ports.ts";

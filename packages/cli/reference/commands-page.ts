@@ -6,8 +6,8 @@ import {
   usageText,
   variableName,
   withSubcommands,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA } from "@caucus/cli-base/client";
 import { FENCE_SCHEMA } from "../src/commands/client/fence.ts";
 import { COMMANDS, loadAll } from "../src/commands.ts";
 import { codes, table } from "./markdown.ts";

@@ -4,7 +4,7 @@ import {
   type MemoryPart,
   memorySizes,
   READER_BYTES,
-} from "@caucus/base/internal";
+} from "@caucus/base";
 import { table } from "./markdown.ts";
 
 const MIB = 1_024 * 1_024;

@@ -1,4 +1,4 @@
-import { type CliCommand, completionCommand } from "@caucus/cli-base/internal";
+import { type CliCommand, completionCommand } from "@caucus/cli-base";
 
 /** A command whose modules are loaded on demand, because most runs need only one command. */
 export interface CommandSource {
@@ -65,12 +65,12 @@ function source<Exported extends string>(
 async function loadNodeCommand(): Promise<CliCommand> {
   // Check first: loading the modules below opens about a hundred files, and fails with an obscure
   // error if that is too many.
-  (await import("@caucus/daemon/internal/machine")).requireOpenFiles();
+  (await import("@caucus/daemon/machine")).requireOpenFiles();
   // Load one after the other: Node.js opens all modules of a single import at the same time.
   await import("@caucus/node/state-machine");
   await import("@caucus/node");
   await import("@caucus/http");
-  const daemon = await import("@caucus/daemon/internal");
+  const daemon = await import("@caucus/daemon");
   const { createNodeCommand, startAgent, startMember, supervisingDisk } = daemon;
   return createNodeCommand(supervisingDisk(startMember), startAgent);
 }

@@ -1,4 +1,4 @@
-import { variableNames, withSubcommands } from "@caucus/cli-base/internal";
+import { variableNames, withSubcommands } from "@caucus/cli-base";
 import { type CommandSource, loadAll } from "./commands.ts";
 
 /**

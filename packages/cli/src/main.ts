@@ -1,5 +1,5 @@
 import { fstatSync, writeFileSync } from "node:fs";
-import { type ByteSink, EXIT_CODES, isDiskFull, systemCode } from "@caucus/cli-base/internal";
+import { type ByteSink, EXIT_CODES, isDiskFull, systemCode } from "@caucus/cli-base";
 import { COMMANDS } from "./commands.ts";
 import { runCaucus } from "./run-caucus.ts";
 

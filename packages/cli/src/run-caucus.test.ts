@@ -14,10 +14,10 @@ import {
   EXIT_CODES,
   ExitError,
   optionName,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, DEFAULT_ENDPOINTS } from "@caucus/cli-base/internal/client";
-import { createNodeCommand } from "@caucus/daemon/internal";
-import { LOG_SCHEMA } from "@caucus/daemon/internal/options";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, DEFAULT_ENDPOINTS } from "@caucus/cli-base/client";
+import { createNodeCommand } from "@caucus/daemon";
+import { LOG_SCHEMA } from "@caucus/daemon/options";
 import { sourceOf } from "../test/source-of.ts";
 import { STATUS_COMMAND } from "./commands/cluster/status-command.ts";
 import { DEMO_COMMAND } from "./commands/demo/demo-command.ts";

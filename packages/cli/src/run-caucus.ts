@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
-import { assertNever, CaucusError, holdsSecret, withoutSecrets } from "@caucus/base";
+import { assertNever, CaucusError, holdsSecret, terminalText, withoutSecrets } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
-import { terminalText } from "@caucus/base/internal";
 import {
   type CliCommand,
   type CommandContext,
@@ -19,7 +18,7 @@ import {
   variableNames,
   warn,
   withSubcommands,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import { type CommandSource, loadAll } from "./commands.ts";
 import { knownVariables } from "./known-variables.ts";
 

@@ -13,7 +13,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { CAUCUS_BIN } from "../testing/caucus-process.ts";
-import { scratchFolder } from "../testing/internal.ts";
+import { scratchFolder } from "../testing/index.ts";
 
 const MAIN = "cli/dist/src/main.js";
 const BUNDLE = "cli/dist/bundle/caucus.js";

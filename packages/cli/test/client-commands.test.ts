@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { eventually, freePorts, needs } from "@caucus/base/testing";
 import { CAUCUS_BIN, gone, startCaucus } from "../testing/caucus-process.ts";
 import { runCommand } from "../testing/run-command.ts";
 import { waitersAre, withClient } from "../testing/served-client.ts";

@@ -1,7 +1,7 @@
 /** `caucus cluster add|promote|remove|transfer|explain` against the HTTP server of a fake node. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { EXIT_CODES } from "@caucus/cli-base/internal";
+import { EXIT_CODES } from "@caucus/cli-base";
 import { createHttpServer, type HttpServer } from "@caucus/http";
 import { createFakeKvService, type FakeKvService } from "@caucus/http/testing";
 import { type Ran, runCommand } from "../testing/run-command.ts";

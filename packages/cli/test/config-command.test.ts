@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
-import { EXIT_CODES } from "@caucus/cli-base/internal";
-import { NODE_SCHEMA } from "@caucus/daemon/internal/options";
+import { EXIT_CODES } from "@caucus/cli-base";
+import { NODE_SCHEMA } from "@caucus/daemon/options";
 import { runCommand } from "../testing/run-command.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "caucus-test-"));

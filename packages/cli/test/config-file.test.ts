@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { type AnySchema, mergeLayers } from "@caucus/cli-base/internal";
+import { type AnySchema, mergeLayers } from "@caucus/cli-base";
 import {
   CONFIG_FILE_BYTES_MAX,
   readConfigLayer,
   readConfigText,
-} from "@caucus/cli-base/internal/config-file";
-import { NODE_SCHEMA, type NodeFlags } from "@caucus/daemon/internal/options";
+} from "@caucus/cli-base/config-file";
+import { NODE_SCHEMA, type NodeFlags } from "@caucus/daemon/options";
 import fc from "fast-check";
 
 const SCHEMA = NODE_SCHEMA as AnySchema;

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { EXIT_CODES } from "@caucus/cli-base/internal";
+import { EXIT_CODES } from "@caucus/cli-base";
 import { startCaucus } from "../testing/caucus-process.ts";
 import { ask, clusterView } from "../testing/index.ts";
 

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { eventually, freePortRow } from "@caucus/base/testing";
-import { EXIT_CODES } from "@caucus/cli-base/internal";
-import { SAME_REQUEST_MS } from "@caucus/cli-base/internal/process";
+import { EXIT_CODES } from "@caucus/cli-base";
+import { SAME_REQUEST_MS } from "@caucus/cli-base/process";
 import { CAUCUS_BIN, gone, isAlive, startCaucus, startProgram } from "../testing/caucus-process.ts";
 import { nodePidsOf, portFlags, startDemo } from "./demo-process.ts";
 

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { ExitError } from "@caucus/cli-base/internal";
-import { supervisingDisk } from "@caucus/daemon/internal";
-import type { MemberSettings } from "@caucus/daemon/internal/options";
+import { ExitError } from "@caucus/cli-base";
+import { supervisingDisk } from "@caucus/daemon";
+import type { MemberSettings } from "@caucus/daemon/options";
 import { createSecret, NodeSecurity, rootCredentials } from "@caucus/security";
 import { ask } from "../testing/index.ts";
 

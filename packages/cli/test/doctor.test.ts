@@ -12,9 +12,8 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { runtimeWarnings } from "@caucus/daemon/internal/machine";
+import { eventually, needs } from "@caucus/base/testing";
+import { runtimeWarnings } from "@caucus/daemon/machine";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 import { type NodeProcess, ProcessCluster } from "../testing/index.ts";

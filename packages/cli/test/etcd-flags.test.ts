@@ -2,12 +2,8 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import { close, freePorts, listen } from "@caucus/base/testing";
-import { parseOptions } from "@caucus/cli-base/internal";
-import {
-  type MemberSettings,
-  NODE_SCHEMA,
-  resolveMemberSettings,
-} from "@caucus/daemon/internal/options";
+import { parseOptions } from "@caucus/cli-base";
+import { type MemberSettings, NODE_SCHEMA, resolveMemberSettings } from "@caucus/daemon/options";
 import { runCommand } from "../testing/run-command.ts";
 import { scratchFolder } from "../testing/scratch-node.ts";
 

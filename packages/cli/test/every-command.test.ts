@@ -8,13 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import {
-  type CommandHelp,
-  type OptionSpec,
-  optionName,
-  withSubcommands,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
+import { type CommandHelp, type OptionSpec, optionName, withSubcommands } from "@caucus/cli-base";
+import { CLIENT_SCHEMA } from "@caucus/cli-base/client";
 import { COMMANDS, loadAll } from "../src/commands.ts";
 import { type Ran, runCommand } from "../testing/run-command.ts";
 import { withClient } from "../testing/served-client.ts";

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { profileDirectory, profilePath } from "@caucus/cli-base/internal/client";
+import { profileDirectory, profilePath } from "@caucus/cli-base/client";
 import { runCommand } from "../testing/run-command.ts";
 
 test("commands that ask no cluster refuse --profile, but not CAUCUS_PROFILE", async (t) => {

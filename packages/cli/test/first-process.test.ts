@@ -4,8 +4,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { eventually, needs } from "@caucus/base/testing";
 import { CAUCUS_BIN, type CaucusProcess, startProgram } from "../testing/caucus-process.ts";
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 

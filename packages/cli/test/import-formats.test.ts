@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { checkedKeys, type Format, readInput } from "@caucus/migrate/internal";
+import { checkedKeys, type Format, readInput } from "@caucus/migrate";
 import { runCommand } from "../testing/run-command.ts";
 import { withClient } from "../testing/served-client.ts";
 

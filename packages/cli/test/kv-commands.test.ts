@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, before, describe, it, test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { freePorts } from "@caucus/base/testing";
-import { EXIT_CODES } from "@caucus/cli-base/internal";
+import { EXIT_CODES } from "@caucus/cli-base";
 import { VALUE_BYTES_MAX } from "@caucus/client";
 import { createHttpServer, type HttpServer } from "@caucus/http";
 import { createFakeKvService, type FakeKvService } from "@caucus/http/testing";

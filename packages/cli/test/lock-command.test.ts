@@ -1,8 +1,7 @@
 /** `caucus lock` never lets its command run beside the next holder. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { eventually, needs } from "@caucus/base/testing";
 import { GuardedProgram } from "../src/commands/locks/guarded-program.ts";
 import {
   CAUCUS_BIN,

@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { MEMORY_MB_MIN } from "@caucus/base/internal";
-import { EXIT_CODES } from "@caucus/cli-base/internal";
+import { MEMORY_MB_MIN } from "@caucus/base";
+import { EXIT_CODES } from "@caucus/cli-base";
 import { startCluster, startNode } from "../src/index.ts";
 import { runCommand } from "../testing/run-command.ts";
 

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { freePorts } from "@caucus/base/testing";
-import { EXIT_CODES, ExitError, exitNameOf } from "@caucus/cli-base/internal";
-import { createNodeCommand } from "@caucus/daemon/internal";
-import type { MemberSettings, RunningMember, StartMember } from "@caucus/daemon/internal/options";
+import { EXIT_CODES, ExitError, exitNameOf } from "@caucus/cli-base";
+import { createNodeCommand } from "@caucus/daemon";
+import type { MemberSettings, RunningMember, StartMember } from "@caucus/daemon/options";
 import { runCaucus } from "../src/run-caucus.ts";
 import { sourceOf } from "./source-of.ts";
 

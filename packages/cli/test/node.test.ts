@@ -3,9 +3,8 @@ import { appendFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { close, freePorts, listen } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import { EXIT_CODES } from "@caucus/cli-base/internal";
+import { close, freePorts, listen, needs } from "@caucus/base/testing";
+import { EXIT_CODES } from "@caucus/cli-base";
 import { CAUCUS_BIN, gone, startCaucus, startProgram } from "../testing/caucus-process.ts";
 
 async function memoryNode(...more: readonly string[]): Promise<readonly string[]> {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { type ParseResult, type ParserOptions, parseOptions } from "@caucus/cli-base/internal";
-import { NODE_SCHEMA, type NodeFlags } from "@caucus/daemon/internal/options";
+import { type ParseResult, type ParserOptions, parseOptions } from "@caucus/cli-base";
+import { NODE_SCHEMA, type NodeFlags } from "@caucus/daemon/options";
 import { STATUS_SCHEMA } from "../src/commands/cluster/status-command.ts";
 import { REJOIN_SCHEMA } from "../src/commands/node/rejoin-command.ts";
 

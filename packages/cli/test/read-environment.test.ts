@@ -10,8 +10,8 @@ import {
   unknownVariables,
   variableNames,
   withoutOwnVariables,
-} from "@caucus/cli-base/internal";
-import { NODE_SCHEMA, type NodeFlags } from "@caucus/daemon/internal/options";
+} from "@caucus/cli-base";
+import { NODE_SCHEMA, type NodeFlags } from "@caucus/daemon/options";
 import { STATUS_SCHEMA } from "../src/commands/cluster/status-command.ts";
 
 function read(environment: Environment): SettingsResult<NodeFlags> {

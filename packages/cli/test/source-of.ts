@@ -1,4 +1,4 @@
-import type { CliCommand } from "@caucus/cli-base/internal";
+import type { CliCommand } from "@caucus/cli-base";
 import type { CommandSource } from "../src/commands.ts";
 
 /** Wraps a command that a test has defined. */

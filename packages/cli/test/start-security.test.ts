@@ -4,14 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { silentLogger } from "@caucus/base";
-import { checkRules, type Environment, parseOptions } from "@caucus/cli-base/internal";
-import { SecurityFiles, startSecurity } from "@caucus/daemon/internal";
+import { checkRules, type Environment, parseOptions } from "@caucus/cli-base";
+import { SecurityFiles, startSecurity } from "@caucus/daemon";
 import {
   type AddressFlags,
   resolveAddresses,
   SECURITY_SCHEMA,
   type SecurityFlags,
-} from "@caucus/daemon/internal/options";
+} from "@caucus/daemon/options";
 import { type CertifiedKey, createSecret, NodeSecurity } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 import { runCommand } from "../testing/run-command.ts";

@@ -5,13 +5,20 @@ export type {
   WatchEventBody,
   WatchMessageBody,
 } from "@caucus/api";
-export { installed } from "@caucus/base/testing/internal";
-export { type CaucusProcess, type ProcessEnd, startProgram } from "./caucus-process.ts";
+export { commandLine } from "../src/commands/local/node-pid.ts";
+export {
+  CAUCUS_BIN,
+  type CaucusProcess,
+  gone,
+  isAlive,
+  type ProcessEnd,
+  startCaucus,
+  startProgram,
+} from "./caucus-process.ts";
 export { KeptAliveClient } from "./kept-alive.ts";
-export { FAULTY_MACHINES, setFaults } from "./machine-faults.ts";
+export { FAULTY_MACHINES, setDelays, setFaults, setLags } from "./machine-faults.ts";
 export {
   type Answer,
-  type AskOptions,
   ask,
   clusterView,
   type Endpoint,
@@ -21,7 +28,7 @@ export {
   readLocal,
   write,
 } from "./node-api.ts";
-export { type NodePlace, NodeProcess } from "./node-process.ts";
+export { NodeProcess } from "./node-process.ts";
 export {
   type FurtherNode,
   ProcessCluster,
@@ -29,5 +36,9 @@ export {
   withCluster,
 } from "./process-cluster.ts";
 export { AgentProcess, RegistryCluster } from "./registry-cluster.ts";
+export { buildRelease, LAST_RELEASE, programOf, RELEASES, whyMissing } from "./releases.ts";
+export { type Ran, runCommand } from "./run-command.ts";
+export { scratchFolder } from "./scratch-node.ts";
+export { endpointsOf, waitersAre, withClient } from "./served-client.ts";
 export { SmallDisk, whyNoDisks } from "./small-disk.ts";
-export { haveVoters, votersOf } from "./voters.ts";
+export { haveVoters } from "./voters.ts";

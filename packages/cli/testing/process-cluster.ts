@@ -142,7 +142,6 @@ export class ProcessCluster {
 
   /**
    * Names something that the test records, such as its clients' history, for `reportFailure`.
-   * @internal
    */
   keepOnFailure(name: string, rows: () => Iterable<unknown>): void {
     this.#records.set(name, rows);
@@ -151,7 +150,6 @@ export class ProcessCluster {
   /**
    * A failure of real processes may never repeat. So besides `printOutput`, this saves the whole logs
    * and the test's records in a folder that stays, and prints its path for the runner's summary.
-   * @internal
    */
   reportFailure(): void {
     this.printOutput();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
-import type { Environment } from "@caucus/cli-base/internal";
+import type { Environment } from "@caucus/cli-base";
 import { COMMANDS } from "../src/commands.ts";
 import { runCaucus } from "../src/run-caucus.ts";
 

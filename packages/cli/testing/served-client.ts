@@ -2,7 +2,7 @@ import { eventually } from "@caucus/base/testing";
 import { type Client, createClient } from "@caucus/client";
 import { createHttpServer } from "@caucus/http";
 import { createFakeKvService } from "@caucus/http/testing";
-import type { Endpoint } from "./index.ts";
+import type { Endpoint } from "./node-api.ts";
 
 /** The real HTTP server on the real state, in this process. No lease expires there. */
 export async function withClient(

@@ -2,8 +2,11 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 export { CaucusError, type ErrorCode } from "@caucus/base";
-export type { ClusterView, DeleteReceipt } from "./answers/adapted-answers.ts";
-export { parseClusterEvent } from "./answers/adapted-answers.ts";
+export {
+  type ClusterView,
+  type DeleteReceipt,
+  parseClusterEvent,
+} from "./answers/adapted-answers.ts";
 export type {
   AccessDecision,
   AuthReceipt,

@@ -1,7 +1,7 @@
 /** A client whose only endpoint is a TCP load balancer. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TcpBalancer } from "@caucus/base/testing/internal";
+import { TcpBalancer } from "@caucus/base/testing";
 import { createClient } from "../src/client.ts";
 import { NotConnectedError } from "../src/index.ts";
 import { pause } from "../src/requests/scope.ts";

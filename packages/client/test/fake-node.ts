@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { steadyTime } from "@caucus/base/testing";
 import { clock } from "../src/requests/clock.ts";
 
 export interface SeenRequest {

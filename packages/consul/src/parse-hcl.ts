@@ -3,7 +3,7 @@
  * npm that read it rightly are megabytes of compiled Go.
  */
 import { isUtf8 } from "node:buffer";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 
 export type HclValue = string | number | boolean | null | readonly HclValue[] | HclBlock;
 

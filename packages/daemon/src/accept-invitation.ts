@@ -3,9 +3,9 @@
 import { existsSync } from "node:fs";
 import type { RedeemedBody } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { saveWhole } from "@caucus/base/internal/files";
-import { readSmallFile, systemCode } from "@caucus/cli-base/internal";
-import { askNodes } from "@caucus/cli-base/internal/client";
+import { saveWhole } from "@caucus/base/private-files";
+import { readSmallFile, systemCode } from "@caucus/cli-base";
+import { askNodes } from "@caucus/cli-base/client";
 import { nodeTransport } from "@caucus/client";
 import {
   authorityBundle,

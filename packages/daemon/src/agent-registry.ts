@@ -1,11 +1,10 @@
 /** The service registry of a node without Raft. */
 
-import { type Agent, RegistryLink } from "@caucus/agent/internal";
+import { type Agent, RegistryLink } from "@caucus/agent";
 import { CaucusError, type Logger } from "@caucus/base";
-import { readFailureText, readTextFile } from "@caucus/cli-base/internal";
+import { readFailureText, readTextFile } from "@caucus/cli-base";
 import type { GossipService } from "@caucus/node";
-import type { RunningRegistry } from "@caucus/registry";
-import { type NodeWithoutGossip, startRegistryOf } from "@caucus/registry/internal";
+import { type NodeWithoutGossip, type RunningRegistry, startRegistryOf } from "@caucus/registry";
 import { withConsulDirectory } from "./consul-directory.ts";
 import { asksForRegistry } from "./options/registry-schema.ts";
 import type { AgentSettings } from "./options/settings.ts";

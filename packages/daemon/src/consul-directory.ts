@@ -2,13 +2,8 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { CaucusError, type Logger, parseAddress } from "@caucus/base";
-import { readFailureText, readTextFile } from "@caucus/cli-base/internal";
-import {
-  type AgentFile,
-  type AgentFiles,
-  type OwnSettings,
-  readAgentFiles,
-} from "@caucus/consul/internal";
+import { readFailureText, readTextFile } from "@caucus/cli-base";
+import { type AgentFile, type AgentFiles, type OwnSettings, readAgentFiles } from "@caucus/consul";
 import type { RegistryOptions, RunningRegistry } from "@caucus/registry";
 import type { AgentSettings } from "./options/settings.ts";
 

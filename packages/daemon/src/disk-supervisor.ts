@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, type Logger, parseAddress } from "@caucus/base";
-import { ExitError, exitNameOf, inodesText, withInodes } from "@caucus/cli-base/internal";
+import { ExitError, exitNameOf, inodesText, withInodes } from "@caucus/cli-base";
 import { startStandbyServer } from "@caucus/http";
 import { diskRefusal, isDataDirectory, makeWritable } from "@caucus/node";
 import type { MemberSettings, RunningMember, StartMember } from "./options/settings.ts";

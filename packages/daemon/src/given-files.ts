@@ -1,9 +1,8 @@
 /** A node can't start again without the files that it was given, and tools such as cp sync nothing. */
 import { open, stat } from "node:fs/promises";
-import { CaucusError, type Logger } from "@caucus/base";
-import { shellWord } from "@caucus/base/internal";
-import { makeDurable, makePrivate } from "@caucus/base/internal/files";
-import { type Environment, secretSourceOf } from "@caucus/cli-base/internal";
+import { CaucusError, type Logger, shellWord } from "@caucus/base";
+import { makeDurable, makePrivate } from "@caucus/base/private-files";
+import { type Environment, secretSourceOf } from "@caucus/cli-base";
 import { givenOfType, type NodeFlags } from "./options/node-schema.ts";
 
 /** As often as the node reads its secret, certificates and tokens again. */

@@ -8,8 +8,8 @@ import {
   type Logger,
   parseAddress,
 } from "@caucus/base";
-import { type CommandContext, type ExitName, secretSourceOf } from "@caucus/cli-base/internal";
-import { checkPorts, type StopSignal } from "@caucus/cli-base/internal/process";
+import { type CommandContext, type ExitName, secretSourceOf } from "@caucus/cli-base";
+import { checkPorts, type StopSignal } from "@caucus/cli-base/process";
 import { checkServiceInfo, type ServiceType, serviceKind } from "@caucus/node/defaults";
 import { gossipRules, httpSettings } from "./options/member-settings.ts";
 import type { NodeFlags } from "./options/node-schema.ts";

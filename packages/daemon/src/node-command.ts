@@ -1,22 +1,21 @@
 /** `caucus node`: runs one node until a signal, the end of its parent process, or a failure. */
 
 import { resolve } from "node:path";
-import { assert, formatAddress, type Logger, parseAddress } from "@caucus/base";
-import { setMemory } from "@caucus/base/internal";
+import { assert, formatAddress, type Logger, parseAddress, setMemory } from "@caucus/base";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
   EXIT_CODES,
   type ExitName,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import {
   type ConsoleLogger,
   createConsoleLogger,
   openLogFile,
   switchOnSignal,
   wantsColour,
-} from "@caucus/cli-base/internal/logger";
+} from "@caucus/cli-base/logger";
 import {
   checkPorts,
   limitYoungGeneration,
@@ -25,7 +24,7 @@ import {
   type WantedPort,
   watchStopSignals,
   whyNotListen,
-} from "@caucus/cli-base/internal/process";
+} from "@caucus/cli-base/process";
 import { AGENT_NOTICE } from "@caucus/node";
 import { tuneCompiler } from "./compiler-tiers.ts";
 import { keepGivenFiles } from "./given-files.ts";

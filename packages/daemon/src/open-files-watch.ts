@@ -1,6 +1,5 @@
 import { readdir } from "node:fs/promises";
-import type { Logger } from "@caucus/base";
-import { everySecond } from "@caucus/base/internal";
+import { everySecond, type Logger } from "@caucus/base";
 import type { EtcdServer } from "@caucus/etcd";
 import type { HttpServer } from "@caucus/http";
 import type { RunningNode } from "@caucus/node";

@@ -1,10 +1,9 @@
 /** Assembles a node without Raft: its gossip if it has any, and the HTTP server on top. */
-import { createAgent } from "@caucus/agent/internal";
+import { createAgent } from "@caucus/agent";
 import { CaucusError, type Logger } from "@caucus/base";
-import { ExitError } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base";
 import { createAgentService, startGossip } from "@caucus/node";
-import type { RunningRegistry } from "@caucus/registry";
-import type { NodeWithoutGossip } from "@caucus/registry/internal";
+import type { NodeWithoutGossip, RunningRegistry } from "@caucus/registry";
 import { formatKeyId } from "@caucus/security";
 import { defaultTokenOf, startAgentRegistry } from "./agent-registry.ts";
 import { openFilesMax } from "./machine/open-files.ts";

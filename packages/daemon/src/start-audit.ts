@@ -3,7 +3,7 @@
 import { dirname } from "node:path";
 import { CaucusError, type Logger } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
-import { makeDirectory } from "@caucus/base/internal/files";
+import { makeDirectory } from "@caucus/base/private-files";
 import type { RunningNode } from "@caucus/node";
 import {
   AuditLog,

@@ -1,4 +1,4 @@
-import type { AgentOption } from "@caucus/agent/internal";
+import type { AgentOption } from "@caucus/agent";
 import { type Address, CaucusError, type Logger, parseAddress } from "@caucus/base";
 import { SITE } from "@caucus/dashboard";
 import type { DnsServer } from "@caucus/dns";

@@ -1,14 +1,8 @@
 /** Assembles a member: the node, and the HTTP server on top. */
 import { resolve } from "node:path";
 import { assertNever, CaucusError, type Logger } from "@caucus/base";
-import {
-  deniedDirectory,
-  ExitError,
-  exitNameOf,
-  isDiskFull,
-  systemCode,
-} from "@caucus/cli-base/internal";
-import { adoptDatacenter } from "@caucus/consul/internal";
+import { deniedDirectory, ExitError, exitNameOf, isDiskFull, systemCode } from "@caucus/cli-base";
+import { adoptDatacenter } from "@caucus/consul";
 import type { GrpcConnections } from "@caucus/http";
 import { type RunningNode, refuseStrayFiles, startNode } from "@caucus/node";
 import { type RunningRegistry, startRegistry } from "@caucus/registry";

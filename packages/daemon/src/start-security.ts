@@ -3,22 +3,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, isLoopback, type Logger, parseAddress } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
-import {
-  type Environment,
-  readSecretRing,
-  readSmallFile,
-  secretSourceOf,
-} from "@caucus/cli-base/internal";
+import { type Environment, readSecretRing, readSmallFile, secretSourceOf } from "@caucus/cli-base";
 import { identityIn } from "@caucus/node";
 import {
   checkCertifiedKey,
   formatKeyId,
   NodeSecurity,
   parseCertificates,
+  parseRevocationLists,
   parseSecretRing,
   type SecurityMaterial,
 } from "@caucus/security";
-import { parseRevocationLists } from "@caucus/security/internal";
 import { defaultDataDir } from "./options/member-settings.ts";
 import type { NodeFlags } from "./options/node-schema.ts";
 import type { Addresses } from "./options/resolve-addresses.ts";

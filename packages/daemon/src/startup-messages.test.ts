@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { parseOptions } from "@caucus/cli-base/internal";
+import { parseOptions } from "@caucus/cli-base";
 import { resolveMemberSettings } from "./options/member-settings.ts";
 import { NODE_SCHEMA } from "./options/node-schema.ts";
 import type { MemberSettings, StartProgress } from "./options/settings.ts";

@@ -32,7 +32,7 @@ export interface DnsOptions extends Partially<DnsLimits> {
   readonly role?: string | undefined;
   /** Returns whether instances with a warning are left out. Default: they are not. */
   readonly isOnlyPassing?: (() => boolean) | undefined;
-  /** @internal Instead of a role: the rules of a token of Consul, or undefined while they are not known. */
+  /** Instead of a role: the rules of a token of Consul, or undefined while they are not known. */
   readonly tokenRules?: (() => MayRead | undefined) | undefined;
 }
 

@@ -1,6 +1,6 @@
 /** Writes an answer. Only owners are compressed: Go refuses a compressed target of SRV. */
 
-import { partitionPoint } from "@caucus/base/internal";
+import { partitionPoint } from "@caucus/base";
 import type { DnsRecord } from "./dns-record.ts";
 import { CODES, type Code, HEADER_BYTES, type Query } from "./query.ts";
 import { DATA_AT } from "./records.ts";

@@ -1,7 +1,6 @@
 /** Finds who has an address, for queries under in-addr.arpa and ip6.arpa. */
 import { formatIp, parseIp } from "@caucus/base";
-import type { Catalog } from "@caucus/registry";
-import { hostIn } from "@caucus/registry/internal";
+import { type Catalog, hostIn } from "@caucus/registry";
 import { octetsOf } from "./records.ts";
 
 /** Going through all instances takes a while, so the table may be this old. */

@@ -1,7 +1,14 @@
 /** The records of services. They are made when first asked for, once for each state of a service and of an instance. */
 import type { Address } from "@caucus/base";
-import { foldCase, type Instance, type ServiceEntry, weightOf } from "@caucus/registry";
-import { hostIn, isImplicit, placeOf } from "@caucus/registry/internal";
+import {
+  foldCase,
+  hostIn,
+  type Instance,
+  isImplicit,
+  placeOf,
+  type ServiceEntry,
+  weightOf,
+} from "@caucus/registry";
 import type { DnsRecord } from "./dns-record.ts";
 import { parentsOf } from "./dotted-names.ts";
 import { addressRecord, byRank, serviceRecord, TYPES, withGlue } from "./records.ts";

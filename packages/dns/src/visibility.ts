@@ -1,6 +1,5 @@
 /** Which part of the registry DNS shows: what a role may discover, or what a token of Consul may read. */
-import type { Registry, ServiceEntry } from "@caucus/registry";
-import { registeredName } from "@caucus/registry/internal";
+import { type Registry, registeredName, type ServiceEntry } from "@caucus/registry";
 
 export interface Visibility {
   /** The available instances of a service. The array is the same for as long as its content is. */

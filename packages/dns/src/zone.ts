@@ -1,7 +1,6 @@
 /** What the names of the registry mean. It asks nobody else: other names are refused. */
 import { formatIp } from "@caucus/base";
-import { type Catalog, foldCase, type Registry, type ServiceEntry } from "@caucus/registry";
-import { hostIn } from "@caucus/registry/internal";
+import { type Catalog, foldCase, hostIn, type Registry, type ServiceEntry } from "@caucus/registry";
 import type { DnsRecord } from "./dns-record.ts";
 import { below } from "./dotted-names.ts";
 import type { Query } from "./query.ts";

@@ -1,6 +1,6 @@
 /** The default and range of each option, for programs that read options but run no server. */
 import type { NumberDeclaration, NumberOptions } from "@caucus/base";
-import { CUT_OFF_MS } from "@caucus/server/internal/defaults";
+import { CUT_OFF_MS } from "@caucus/server/defaults";
 
 export interface EtcdLimits {
   /** Largest request, as in etcd. Default 1.5 MiB. */

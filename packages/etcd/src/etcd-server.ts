@@ -1,6 +1,5 @@
 import { assert, type RoomCounts } from "@caucus/base";
-import { hasRaft, type Server } from "@caucus/server";
-import { Connections } from "@caucus/server/internal";
+import { Connections, hasRaft, type Server } from "@caucus/server";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import { MemberView } from "./calls/member-view.ts";
 import { OpenCalls } from "./calls/open-calls.ts";
@@ -15,7 +14,7 @@ export interface EtcdServer {
   /** Port 0 lets the system choose. Rejects with a CaucusError that names the address. */
   listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }>;
   readonly connections: { counts(): RoomCounts; setMax(max: number): void };
-  /** @internal Its health checks, which the health port serves too. */
+  /** Its health checks, which the health port serves too. */
   readonly probes?: {
     readonly paths: readonly string[];
     answer(path: string, query: URLSearchParams): Promise<Page>;

@@ -1,5 +1,5 @@
 import { OptionProblems, type Partially, pickDeclared } from "@caucus/base";
-import { roleNameProblem } from "@caucus/kv/internal";
+import { roleNameProblem } from "@caucus/kv";
 import {
   AUTH_TOKEN_TTL_MS,
   ETCD_OPTIONS,
@@ -19,7 +19,7 @@ export interface EtcdOptions extends Partially<EtcdLimits> {
   readonly requiresCertificate?: boolean | undefined;
   /** A role that every certificate of the CAs for clients has on this port. Default: none. */
   readonly certificateRole?: string | undefined;
-  /** @internal With a secret: the role of clients without a credential. Default: they are refused. */
+  /** With a secret: the role of clients without a credential. Default: they are refused. */
   readonly anonymousRole?: string | undefined;
   /** How long the token lasts that a user gets for its password. Default 300,000. */
   readonly authTokenTtlMs?: number | undefined;
@@ -29,7 +29,6 @@ export interface EtcdOptions extends Partially<EtcdLimits> {
 
 export type EtcdConfig = EtcdLimits &
   Pick<EtcdOptions, "certificateRole" | "rateLimit" | "requiresCertificate"> & {
-    /** @internal */
     readonly anonymousRole?: string | undefined;
     readonly version: string;
     readonly forwardWrites: boolean;

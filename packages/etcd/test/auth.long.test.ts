@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { randomAuthRows, startSecuredMember } from "./auth-calls.ts";
 import { startEtcdctl } from "./etcdctl.ts";
 import { withLiveEtcd } from "./live-etcd.ts";

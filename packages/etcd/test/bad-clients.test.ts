@@ -4,7 +4,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { after, before, describe, it, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { close, eventually, portOf } from "@caucus/base/testing";
-import { GrpcConnection, requestHead, unaryCall } from "@caucus/grpc/internal";
+import { GrpcConnection, requestHead, unaryCall } from "@caucus/grpc";
 import { ask, must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
 import { connectRaw, frame, type RawCall, type RawConnection } from "./raw-grpc.ts";

@@ -1,8 +1,7 @@
 /** Runs the etcdctl that is installed. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { eventually, needs } from "@caucus/base/testing";
 
 export const WITHOUT_ETCDCTL: string | false = needs("etcdctl").skip;
 

@@ -1,7 +1,7 @@
 /** H219: the largest messages at the least sum. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { MEMORY_MB_MIN, memorySizes, setMemory } from "@caucus/base/internal";
+import { MEMORY_MB_MIN, memorySizes, setMemory } from "@caucus/base";
 import { must } from "./client.ts";
 import { startMember, startMembers } from "./member.ts";
 import { fill, numbered, under } from "./writes.ts";

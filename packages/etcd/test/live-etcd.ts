@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startEtcd } from "@caucus/base/testing/internal";
+import { startEtcd } from "@caucus/base/testing";
 import { connect } from "./client.ts";
 import { Player } from "./rows.ts";
 

@@ -4,7 +4,7 @@ import { after, before, type TestContext, test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import type { KeyListing, ListOptions } from "@caucus/node";
-import { Reservation } from "@caucus/server/internal";
+import { Reservation } from "@caucus/server";
 import { must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
 import { connectRaw } from "./raw-grpc.ts";

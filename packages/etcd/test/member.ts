@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { silentLogger } from "@caucus/base";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { eventually, freePorts, steadyTime } from "@caucus/base/testing";
 import { KNOWN_STATE_LEVEL, type NodeOptions, type RunningNode, startNode } from "@caucus/node";
 import { Server, type ServerOptions } from "@caucus/server";
 import { createEtcdServer, type EtcdOptions, type EtcdServer } from "../src/index.ts";

@@ -1,8 +1,7 @@
 /** The same calls to Caucus and to the etcd that is installed. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { etcdVersion } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { etcdVersion, needs } from "@caucus/base/testing";
 import { withLiveEtcd } from "./live-etcd.ts";
 import { startMember } from "./member.ts";
 import { randomRows } from "./random-calls.ts";

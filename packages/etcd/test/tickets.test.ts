@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { type LogFields, silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { contextOf } from "@caucus/node/internal";
+import { contextOf } from "@caucus/node";
 import { must } from "./client.ts";
 import { startMember } from "./member.ts";
 import type { Message } from "./message.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Duplex } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { type CallStream, GrpcConnection, TurnPacer, type Work } from "../src/internal.ts";
+import { type CallStream, GrpcConnection, TurnPacer, type Work } from "../src/index.ts";
 import * as H2 from "../src/wire/frames.ts";
 import { RESPONSE_HEAD, SUCCESS } from "../src/wire/metadata.ts";
 import { call, echo, headOf, outcomeOf, patterned, prefixed, withServer } from "./loopback.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Session } from "../src/core/session.ts";
-import { statusIn } from "../src/internal.ts";
+import { statusIn } from "../src/index.ts";
 import * as H2 from "../src/wire/frames.ts";
 import { encodeHeaders, HeaderDecoder, type Headers } from "../src/wire/hpack.ts";
 import { RESPONSE_HEAD } from "../src/wire/metadata.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import * as http2 from "node:http2";
 import { test } from "node:test";
 import { createSeededRng, nextInteger } from "@caucus/base";
-import { type CallStream, type Headers, trailersOf } from "../src/internal.ts";
+import { type CallStream, type Headers, trailersOf } from "../src/index.ts";
 import { encodeHeaders, HeaderDecoder } from "../src/wire/hpack.ts";
 import { withServer } from "./loopback.ts";
 

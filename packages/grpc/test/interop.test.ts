@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import * as http2 from "node:http2";
 import { describe, it } from "node:test";
-import { ERRORS, GrpcConnection, type GrpcConnectionOptions, unaryCall } from "../src/internal.ts";
+import { ERRORS, GrpcConnection, type GrpcConnectionOptions, unaryCall } from "../src/index.ts";
 import {
   call,
   echo,

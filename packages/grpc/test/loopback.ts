@@ -9,7 +9,7 @@ import {
   requestHead,
   statusIn,
   trailersOf,
-} from "../src/internal.ts";
+} from "../src/index.ts";
 
 export const headOf = (path: string): Uint8Array =>
   requestHead({ authority: "test", usesTls: false }, path);

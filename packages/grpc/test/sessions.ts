@@ -1,6 +1,6 @@
 /** Sessions without sockets, fed by each other or with raw frames. */
 import { Session, type SessionOptions } from "../src/core/session.ts";
-import type { CallStream } from "../src/internal.ts";
+import type { CallStream } from "../src/index.ts";
 import { SETTINGS } from "../src/wire/frames.ts";
 import { echo, headOf, type Outcome, outcomeOf } from "./loopback.ts";
 import { frame, framesIn, HELLO, type RawFrame } from "./raw-frames.ts";

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { type CallStream, ERRORS, type Headers, STATUS_CODES } from "../src/internal.ts";
+import { type CallStream, ERRORS, type Headers, STATUS_CODES } from "../src/index.ts";
 import * as H2 from "../src/wire/frames.ts";
 import { echo, headOf, outcomeOf, patterned, prefixed } from "./loopback.ts";
 import { forStreams, frame, request, setting, u32 } from "./raw-frames.ts";

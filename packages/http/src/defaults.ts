@@ -3,7 +3,7 @@
  * the rest of this package takes longer than most commands.
  */
 import type { NumberDeclaration, NumberOptions } from "@caucus/base";
-import { REQUEST_BYTES_MAX, SLOW_REQUEST_MS } from "@caucus/server/internal/defaults";
+import { REQUEST_BYTES_MAX, SLOW_REQUEST_MS } from "@caucus/server/defaults";
 
 export { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
 

@@ -1,12 +1,12 @@
 import type { IncomingMessage } from "node:http";
-import type { ForwardedRequest, Forwarder, ReadRequest } from "@caucus/agent/internal";
+import type { ForwardedRequest, Forwarder, ReadRequest } from "@caucus/agent";
 import {
   ArrivingBody,
   hasBody,
   isRead,
   type RelayedRoute,
   SMALL_BODY_BYTES,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyInstance, FastifyRequest, onRequestHookHandler, RouteOptions } from "fastify";
 import { forwardWithinBudget } from "./forwarded-memory.ts";
 

@@ -5,8 +5,8 @@ import {
   type Forwarder,
   isEventStream,
   type MemberAnswer,
-} from "@caucus/agent/internal";
-import { FORWARDED_BYTES, type RequestContext } from "@caucus/server/internal";
+} from "@caucus/agent";
+import { FORWARDED_BYTES, type RequestContext } from "@caucus/server";
 
 /** As at a member, a response of up to this size never waits behind slow downloads. */
 const SHORT_BYTES: number = 64 * 1_024;

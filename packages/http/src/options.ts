@@ -9,13 +9,8 @@ import {
   pickDeclared,
   rangeText,
 } from "@caucus/base";
-import {
-  CONSUL_DEFAULTS,
-  type ConsulOptions,
-  consulProblem,
-} from "@caucus/consul/internal/options";
-import type { Server, ServerOptions } from "@caucus/server";
-import type { RateLimit } from "@caucus/server/internal";
+import { CONSUL_DEFAULTS, type ConsulOptions, consulProblem } from "@caucus/consul/options";
+import type { RateLimit, Server, ServerOptions } from "@caucus/server";
 import { HTTP_OPTIONS, type HttpLimits } from "./defaults.ts";
 import { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
 
@@ -41,7 +36,7 @@ export interface HttpServerOptions extends ServerOptions, Partially<HttpLimits> 
    * Where a second port listens that serves only health checks and metrics. Default: there is none.
    */
   readonly healthAddress?: HttpAddress | undefined;
-  /** @internal The health checks of the node's etcd port, if it has one. */
+  /** The health checks of the node's etcd port, if it has one. */
   readonly etcdProbes?: EtcdProbes | undefined;
   /** The folder with the built files of the dashboard. Default: `/ui` is not served. */
   readonly dashboard?: URL | undefined;

@@ -1,23 +1,22 @@
 /** What every request passes before and after its route, in order. */
 
 import type { Socket } from "node:net";
-import type { Caller } from "@caucus/node";
-import type { Standing } from "@caucus/node/internal";
-import { hasRaft } from "@caucus/server";
+import type { Caller, Standing } from "@caucus/node";
 import {
   type Applicant,
   type Connections,
   type Entrance,
+  hasRaft,
   isUrgent,
   RequestContext,
-} from "@caucus/server/internal";
+} from "@caucus/server";
 import {
   type HttpRoute,
   MEMORY_WAIT_MS_MAX,
   problemOf,
   SMALL_RESPONSE_BYTES,
   sendProblem,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { refuseUncertified } from "./auth/certificate-guard.ts";
 import type { Gate } from "./auth/gate.ts";

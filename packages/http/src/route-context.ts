@@ -1,8 +1,7 @@
-import type { Forwarder } from "@caucus/agent/internal";
+import type { Forwarder } from "@caucus/agent";
 import type { ClusterAdministration, NodeInspection } from "@caucus/node";
-import type { Server } from "@caucus/server";
-import type { Connections } from "@caucus/server/internal";
-import type { Problem } from "@caucus/server/internal/http";
+import type { Connections, Server } from "@caucus/server";
+import type { Problem } from "@caucus/server/http";
 import type { FastifyReply } from "fastify";
 import type { Gate } from "./auth/gate.ts";
 import type { HttpServerConfig } from "./options.ts";

@@ -1,10 +1,9 @@
 /** Creates the HTTP server: combines its routes, hooks, limits and WebSockets. */
 
-import { type Agent, type AgentOption, createAgent } from "@caucus/agent/internal";
+import { type Agent, type AgentOption, createAgent } from "@caucus/agent";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
-import { hasRaft, Server } from "@caucus/server";
-import { BACKLOG, Connections } from "@caucus/server/internal";
+import { BACKLOG, Connections, hasRaft, Server } from "@caucus/server";
 import {
   acceptJsonBodies,
   addErrorHook,
@@ -12,7 +11,7 @@ import {
   limitResponses,
   SMALL_BODY_BYTES,
   sendThrown,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import { type FastifyInstance, fastify } from "fastify";
 import { agentGate } from "./auth/agent-gate.ts";
 import { auditRequests } from "./auth/audit-requests.ts";
@@ -86,7 +85,7 @@ export interface HttpServer {
   /** The same for `healthAddress`. */
   readonly healthAddress: HttpAddress | undefined;
   readonly connections: Pick<Connections, "counts" | "cut" | "setMax">;
-  /** @internal What each route declares. */
+  /** What each route declares. */
   readonly routes?: readonly DeclaredRoute[];
   /** Answers a request without a socket; for tests. */
   readonly inject: FastifyInstance["inject"];

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { type TestContext, test } from "node:test";
-import { createAgent, RegistryLink } from "@caucus/agent/internal";
+import { createAgent, RegistryLink } from "@caucus/agent";
 import { eventually } from "@caucus/base/testing";
 import { type GossipedNode, toHave } from "@caucus/node";
 import { gossiped, startAgent, startPretender } from "./agent.ts";

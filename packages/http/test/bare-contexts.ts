@@ -1,6 +1,5 @@
-import type { MemoryBudget } from "@caucus/server";
-import { RequestContext } from "@caucus/server/internal";
-import { PLAIN, SMALL_RESPONSE_BYTES } from "@caucus/server/internal/http";
+import { type MemoryBudget, RequestContext } from "@caucus/server";
+import { PLAIN, SMALL_RESPONSE_BYTES } from "@caucus/server/http";
 import type { FastifyInstance } from "fastify";
 
 /** Gives the requests of a bare Fastify their contexts, with one budget for every use. */

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { MemoryBudget } from "@caucus/server";
-import { limitBodies } from "@caucus/server/internal/http";
+import { limitBodies } from "@caucus/server/http";
 import { fastify } from "fastify";
 import { createHttpServer, type HttpAddress, type HttpServer } from "../src/index.ts";
 import { createFakeKvService } from "../testing/index.ts";

@@ -6,8 +6,7 @@ import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
-import { eventually } from "@caucus/base/testing";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { eventually, steadyTime } from "@caucus/base/testing";
 import { type KeyReading, TimeSlices } from "@caucus/node";
 import {
   createHttpServer,

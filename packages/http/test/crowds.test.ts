@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { get, ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { after, before, type TestContext, test } from "node:test";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { steadyTime } from "@caucus/base/testing";
 import { TimeSlices } from "@caucus/node";
 import { type RegistryNode, startRegistryNode } from "./registry-node.ts";
 

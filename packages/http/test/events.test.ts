@@ -6,8 +6,7 @@
 import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { eventually, steadyTime } from "@caucus/base/testing";
 import { startNode } from "@caucus/node";
 import { type ClientOptions, WebSocket } from "ws";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/index.ts";

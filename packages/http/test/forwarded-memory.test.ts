@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { get } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
-import { RELAY_PATH } from "@caucus/agent/internal";
-import { memorySizes, setMemory } from "@caucus/base/internal";
+import { RELAY_PATH } from "@caucus/agent";
+import { memorySizes, setMemory } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { FORWARDED_BYTES } from "@caucus/server/internal";
+import { FORWARDED_BYTES } from "@caucus/server";
 import { agentBefore, startPretender } from "./agent.ts";
 
 test("H84: an agent passes on as many downloads as its memory allows, and further reads wait with nothing", async (t) => {

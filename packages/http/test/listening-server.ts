@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { steadyTime } from "@caucus/base/testing";
 import type { ClientOptions } from "ws";
 import { createHttpServer, type HttpAddress, type HttpServerOptions } from "../src/index.ts";
 import { createFakeKvService, EventSource } from "../testing/index.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createAgent, RegistryLink } from "@caucus/agent/internal";
+import { createAgent, RegistryLink } from "@caucus/agent";
 import { eventually } from "@caucus/base/testing";
 import type { GossipedNode } from "@caucus/node";
 import { startRegistryNode } from "./registry-node.ts";

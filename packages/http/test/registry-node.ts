@@ -2,7 +2,7 @@
 
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import type { ConsulOptions } from "@caucus/consul/internal/options";
+import type { ConsulOptions } from "@caucus/consul/options";
 import { KNOWN_STATE_LEVEL, type RunningNode, startNode } from "@caucus/node";
 import { type Registration, type RunningRegistry, startRegistry } from "@caucus/registry";
 import { type Api, createApi } from "./api.ts";

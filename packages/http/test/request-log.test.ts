@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type LogFields, silentLogger } from "@caucus/base";
-import { traceFields } from "@caucus/server/internal/http";
+import { traceFields } from "@caucus/server/http";
 import { createFakeKvService } from "../testing/index.ts";
 import { createApi } from "./api.ts";
 import { startRegistryNode } from "./registry-node.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { steadyTime } from "@caucus/base/testing";
 import { MemoryKeyValues } from "@caucus/node/testing";
 import {
   type ClusterSecret,

@@ -1,15 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
-import { findLapsedClaims, type Principal, restoreState } from "../src/index.ts";
 import {
   ACL_RULES,
   type AclRecord,
   type AclRule,
+  findLapsedClaims,
+  type Principal,
   readAcl,
+  restoreState,
   subjectsOfCommand,
   subjectsOfRights,
-} from "../src/internal.ts";
+} from "../src/index.ts";
 import { put, ROOT, SecuredState } from "./secured-state.ts";
 
 const HASH = "a".repeat(64);

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { encodeUtf8, latin1 } from "@caucus/base";
 import * as kv from "../src/index.ts";
 import {
+  type Check,
   type ConsulOperation,
   type ConsulSession,
   type ConsulVerb,
@@ -10,10 +11,10 @@ import {
   listConsulSessions,
   readConsulHead,
   readConsulSession,
+  readRegistryNode,
   subjectsOfCommand,
   subjectsOfLease,
-} from "../src/internal.ts";
-import { type Check, readRegistryNode } from "../src/registry.ts";
+} from "../src/index.ts";
 import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
 
 const [A, B, C] = ["a", "b", "c"].map((x) => `${x.repeat(8)}-0000-4000-8000-${x.repeat(12)}`) as [

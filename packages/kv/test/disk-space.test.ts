@@ -1,8 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
-import { type Command, isSwept, prefixEnd, readCounters, readEvents } from "../src/index.ts";
-import { readSpaceUse } from "../src/internal.ts";
+import {
+  type Command,
+  isSwept,
+  prefixEnd,
+  readCounters,
+  readEvents,
+  readSpaceUse,
+} from "../src/index.ts";
 import { recordKind } from "../src/model/key-layout.ts";
 import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
 

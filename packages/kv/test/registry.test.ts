@@ -3,10 +3,9 @@ import { test } from "node:test";
 import { encodeUtf8, latin1 } from "@caucus/base";
 import fc from "fast-check";
 import { HEAD_KEY, readInstance, readServiceName } from "../src/core/registry/registry-records.ts";
-import { checkRecord, restoreState } from "../src/index.ts";
-import { REGISTRY_ROW_BOUNDS } from "../src/model/key-layout.ts";
 import {
   type Check,
+  checkRecord,
   FEED_PAGE,
   FEED_START,
   type FeedCursor,
@@ -17,7 +16,9 @@ import {
   readRegistryHead,
   readRegistryNode,
   registrationProblem,
-} from "../src/registry.ts";
+  restoreState,
+} from "../src/index.ts";
+import { REGISTRY_ROW_BOUNDS } from "../src/model/key-layout.ts";
 import { HEAD_RECORD } from "../src/wire/registry-codec.ts";
 import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
 

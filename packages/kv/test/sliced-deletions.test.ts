@@ -7,28 +7,26 @@ import {
   applyEnvelope,
   type Command,
   type CommandResult,
-  decodeCommand,
-  HistoryHash,
-  type KeyRange,
-  KNOWN_STATE_LEVEL,
-  listRecords,
-  readEvents,
-  readTransaction,
-  type StateReader,
-  type Txn,
-  wrapCommand,
-} from "../src/index.ts";
-import {
   completeRevision,
   DeletionInTheWay,
+  decodeCommand,
   deletionIn,
   encodeSliced,
   GuardedReader,
+  HistoryHash,
   KeyCounts,
+  type KeyRange,
+  KNOWN_STATE_LEVEL,
+  listRecords,
   openDeletion,
+  readEvents,
+  readTransaction,
   resultOfDeletion,
+  type StateReader,
   stateBefore,
-} from "../src/internal.ts";
+  type Txn,
+  wrapCommand,
+} from "../src/index.ts";
 import { recordKind } from "../src/model/key-layout.ts";
 import { record } from "../testing/arbitraries.ts";
 import { put, SecuredState } from "./secured-state.ts";

@@ -7,15 +7,16 @@ import {
   type CommandResult,
   decodeResult,
   encodeResult,
+  encodeSliced,
   type KeyRange,
   KNOWN_STATE_LEVEL,
   type LeaderStamps,
+  openDeletion,
   prefixEnd,
   readEvents,
   type SessionTag,
   wrapCommand,
 } from "../src/index.ts";
-import { encodeSliced, openDeletion } from "../src/internal.ts";
 import { recordKind } from "../src/model/key-layout.ts";
 import { decodeLease } from "../src/wire/lease-codec.ts";
 import { put, SecuredState } from "./secured-state.ts";

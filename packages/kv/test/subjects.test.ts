@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Command } from "../src/index.ts";
-import { subjectsOfCommand, subjectsOfRights } from "../src/internal.ts";
+import { type Command, subjectsOfCommand, subjectsOfRights } from "../src/index.ts";
 import { grant, put, SecuredState } from "./secured-state.ts";
 
 test("K155: a change of rights concerns only those whose token, user or role it names", () => {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Command } from "../src/index.ts";
-import { readThrottles } from "../src/internal.ts";
+import { type Command, readThrottles } from "../src/index.ts";
 import { ROOT, SecuredState } from "./secured-state.ts";
 
 const throttle = (caller: string, callsPerSecond: number): Command => ({

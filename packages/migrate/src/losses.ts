@@ -1,6 +1,6 @@
 /** E19: a move is whole, or it fails. Every import and export passes what it would lose through here. */
 import { printable } from "@caucus/base";
-import { type ChoiceListOption, ExitError } from "@caucus/cli-base/internal";
+import { type ChoiceListOption, ExitError } from "@caucus/cli-base";
 
 const KINDS = ["keys", "flags", "access", "services", "later-writes", "unverified"] as const;
 

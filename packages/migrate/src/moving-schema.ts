@@ -1,9 +1,4 @@
-import {
-  type AnySchema,
-  FIRST_NODE_SCHEMA,
-  type FlagsOf,
-  HELD_LEVELS,
-} from "@caucus/cli-base/internal";
+import { type AnySchema, FIRST_NODE_SCHEMA, type FlagsOf, HELD_LEVELS } from "@caucus/cli-base";
 
 const FILE = { type: "path", placeholder: "FILE" } as const;
 

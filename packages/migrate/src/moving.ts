@@ -10,8 +10,8 @@ import {
   keysText,
   type ProgressBar,
   readSmallFile,
-} from "@caucus/cli-base/internal";
-import { interruptible } from "@caucus/cli-base/internal/process";
+} from "@caucus/cli-base";
+import { interruptible } from "@caucus/cli-base/process";
 import type { importStore } from "@caucus/node";
 import type { LossFlags } from "./losses.ts";
 import type { TargetFlags } from "./moving-schema.ts";

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { openStorage } from "@caucus/storage";
 import { startNode } from "../src/assembly/start-node.ts";
 import { get, isReady, put, type TestNode, until, withNodes } from "./test-cluster.ts";

@@ -2,8 +2,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CaucusError, encodeUtf8, latin1 } from "@caucus/base";
-import { type Command, type KeyRange, listRecords, prefixEnd, readQuotas } from "@caucus/kv";
-import { openDeletion, THRESHOLDS } from "@caucus/kv/internal";
+import {
+  type Command,
+  type KeyRange,
+  listRecords,
+  openDeletion,
+  prefixEnd,
+  readQuotas,
+  THRESHOLDS,
+} from "@caucus/kv";
 import { openMemoryStorage } from "@caucus/storage";
 import type { WatchMessage } from "../src/api/key-watch.ts";
 import { contextOf } from "../src/api/request-context.ts";

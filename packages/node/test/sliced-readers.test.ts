@@ -2,9 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { latin1 } from "@caucus/base";
-import { listRecords } from "@caucus/kv";
-import { EventIndex } from "@caucus/kv/internal";
-import type { ReaderThreads } from "@caucus/storage/internal";
+import { EventIndex, listRecords } from "@caucus/kv";
+import type { ReaderThreads } from "@caucus/storage";
 import { Readers } from "../src/runtime/readers.ts";
 import { sceneOf, slice, under } from "./sliced-scene.ts";
 import { testContext } from "./test-context.ts";

@@ -2,12 +2,13 @@ import { encodeUtf8 } from "@caucus/base";
 import {
   type Command,
   currentRevision,
+  encodeSliced,
   type KeyRange,
+  mayBeSliced,
   prefixEnd,
   type StateStore,
   wrapCommand,
 } from "@caucus/kv";
-import { encodeSliced, mayBeSliced } from "@caucus/kv/internal";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
 import { KvStateMachine, type StateMachineOptions } from "../src/replica/kv-state-machine.ts";

@@ -1,4 +1,4 @@
-/** Members of `startRaft` that count their commands, for tests. */
+/** Members of `startListening` that count their commands, for tests. */
 
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -6,11 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { type Logger, silentLogger } from "@caucus/base";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { eventually, freePorts, steadyTime } from "@caucus/base/testing";
 import type { RaftDriver, RaftDriverOptions } from "@caucus/raft";
 import type { StateRules } from "@caucus/raft/memory";
-import { type RaftCallOptions, type RunningRaft, startRaft } from "../src/standalone/start-raft.ts";
+import {
+  type RaftCallOptions,
+  type RunningRaft,
+  startListening,
+} from "../src/standalone/start-raft.ts";
 
 export type Counter = RunningRaft<number, number>;
 
@@ -41,17 +44,22 @@ export async function starter(t: TestContext, secret: string | undefined): Promi
   });
   steadyTime(t);
   const dataDirOf = (id: number): string => join(folder, `${id}`);
-  const start = async (id: number, more: object = {}): Promise<Counter> => {
+  const start = async (
+    id: number,
+    { listenFirstMs = 0, ...more }: { listenFirstMs?: number } = {},
+  ): Promise<Counter> => {
     const place = { id, listen: `${addresses[id - 1]}`, dataDir: dataDirOf(id) };
-    const member = await startRaft({
-      ...place,
-      join: addresses.slice(0, 2),
-      rules,
-      secret,
-      raftDriver,
-      listenFirstMs: 0,
-      ...more,
-    });
+    const member = await startListening(
+      {
+        ...place,
+        join: addresses.slice(0, 2),
+        rules,
+        secret,
+        raftDriver,
+        ...more,
+      },
+      listenFirstMs,
+    );
     started.push(member);
     return member;
   };

@@ -6,8 +6,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import { eventually } from "@caucus/base/testing";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { eventually, steadyTime } from "@caucus/base/testing";
 import type { RaftOptions } from "@caucus/raft";
 import type { GrpcNodeCalls, Identity } from "@caucus/rpc";
 import { NodeSecurity, type NodeSecurityOptions } from "@caucus/security";

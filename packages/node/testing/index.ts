@@ -1,10 +1,8 @@
 /** A whole member, to run in a world that a test or the simulator provides. */
 
-export { openStorage } from "@caucus/storage";
 export { ClusterNode } from "../src/assembly/cluster-node.ts";
 export { resolveNodeConfig } from "../src/assembly/node-options.ts";
 export {
-  type Intention,
   memoryOfDiscarded,
   readFormer,
   readIntention,

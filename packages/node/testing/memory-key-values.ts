@@ -211,7 +211,6 @@ export class MemoryKeyValues implements KeyValues, Leases {
     return leaseIds(this.#state, after, limit);
   }
 
-  /** @internal */
   async runTask<Input, Result>(task: ReadTask<Input, Result>, input: Input): Promise<Result> {
     return runInPlace(task, this.#state, input);
   }

@@ -1,29 +1,36 @@
-export type { Configuration, Member, SnapshotMeta } from "./core/configuration.ts";
 export {
   ADDRESS_BYTES_MAX,
+  type Configuration,
   EMPTY_CONFIGURATION,
   isJoint,
   isLearner,
   isVoter,
   MEMBERS_MAX,
+  type Member,
   memberOf,
   memberWithLabel,
   REMOVED_KEYS_MAX,
+  type SnapshotMeta,
 } from "./core/configuration.ts";
-export type { Entry, EntryKind, HardState, LogReader } from "./core/entry.ts";
-export { entriesBytes, entryBytes } from "./core/entry.ts";
-export type {
-  ClusterId,
-  LogIndex,
-  MemberKey,
-  Receipts,
-  ReceiptTable,
-  Term,
+export {
+  type Entry,
+  type EntryKind,
+  entriesBytes,
+  entryBytes,
+  type HardState,
+  type LogReader,
+} from "./core/entry.ts";
+export {
+  type ClusterId,
+  isIdentity,
+  type LogIndex,
+  type MemberKey,
+  type Receipts,
+  type ReceiptTable,
+  type Term,
 } from "./core/identity.ts";
-export { isIdentity } from "./core/identity.ts";
 export { quorumValue } from "./core/joint.ts";
-export type { MembershipChange } from "./core/membership/plan-change.ts";
-export { leaveJoint, planChange } from "./core/membership/plan-change.ts";
+export { leaveJoint, type MembershipChange, planChange } from "./core/membership/plan-change.ts";
 export type { Message, MessageKind, ReadContext } from "./core/message.ts";
 export type { Output, PersistBatch } from "./core/output.ts";
 export { Raft } from "./core/raft.ts";
@@ -35,14 +42,12 @@ export {
 } from "./core/raft-config.ts";
 export type { PeerProgress, RaftView } from "./core/raft-view.ts";
 export type { EntryStages } from "./driver/batch-timer.ts";
-export type {
-  DriverObserver,
-  RaftDriverConfig,
-  RaftDriverOptions,
-  RaftDriverParts,
-} from "./driver/driver-config.ts";
 export {
+  type DriverObserver,
   RAFT_DRIVER_DEFAULTS,
+  type RaftDriverConfig,
+  type RaftDriverOptions,
+  type RaftDriverParts,
   resolveRaftDriverConfig,
 } from "./driver/driver-config.ts";
 export { createInitialBatch, INITIAL_LOG_STATE } from "./driver/initial-batch.ts";
@@ -72,22 +77,9 @@ export type {
 export { RaftDriver } from "./driver/raft-driver.ts";
 export type { DriverCounts, RaftStatus } from "./driver/raft-status.ts";
 export {
-  decodeConfiguration,
-  encodeConfiguration,
-  readConfiguration,
-  readMember,
-  writeConfiguration,
-  writeMember,
-} from "./wire/configuration-codec.ts";
-export { readEntry, writeEntry } from "./wire/entry-codec.ts";
-export { readIdentity, writeIdentity } from "./wire/identity-codec.ts";
-export type { Frame, FrameHeader } from "./wire/message-codec.ts";
-export { decodeMessages, encodeMessages } from "./wire/message-codec.ts";
-export {
-  decodeSnapshotHeader,
-  decodeSnapshotMeta,
-  encodeSnapshotHeader,
-  encodeSnapshotMeta,
-  readSnapshotMeta,
-  writeSnapshotMeta,
-} from "./wire/snapshot-codec.ts";
+  decodeMessages,
+  encodeMessages,
+  type Frame,
+  type FrameHeader,
+} from "./wire/message-codec.ts";
+export { decodeSnapshotHeader, encodeSnapshotHeader } from "./wire/snapshot-codec.ts";

@@ -1,5 +1,5 @@
 import { test } from "node:test";
-import { sampled } from "@caucus/base/testing/internal";
+import { sampled } from "@caucus/base/testing";
 import { sendJunk } from "./junk-rounds.ts";
 
 test("R29 R30: tens of thousands of messages of any content end no member", () => {

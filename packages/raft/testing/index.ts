@@ -1,15 +1,18 @@
 export { hostileMessage } from "./hostile-messages.ts";
-export type { LogStoreFactory, LogStoreHarness } from "./log-store-conformance.ts";
-export { testLogStore } from "./log-store-conformance.ts";
-export type { StartPair, TransportPair } from "./peer-transport-conformance.ts";
+export {
+  type LogStoreFactory,
+  type LogStoreHarness,
+  testLogStore,
+} from "./log-store-conformance.ts";
 export {
   CountingSource,
   numbered,
   numbersOf,
   outcomeOf,
+  type StartPair,
   snapshotHeader,
+  type TransportPair,
   testPeerTransport,
 } from "./peer-transport-conformance.ts";
 export { RecordingHandler, RecordingReceiver } from "./recording-handler.ts";
-export type { StateMachineHarness } from "./state-machine-conformance.ts";
-export { testStateMachine } from "./state-machine-conformance.ts";
+export { type StateMachineHarness, testStateMachine } from "./state-machine-conformance.ts";

@@ -10,11 +10,11 @@ import {
   type AppliedEntry,
   type Configuration,
   EMPTY_CONFIGURATION,
-  encodeConfiguration,
   type SnapshotInstall,
   type SnapshotMeta,
   type StateMachine,
 } from "@caucus/raft";
+import { encodeConfiguration } from "@caucus/raft/internal";
 
 /** An empty state machine, and the operations that the suite needs but the port does not offer. */
 export interface StateMachineHarness {

@@ -2,19 +2,23 @@
 
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { CaucusError, type Logger, parseAddress } from "@caucus/base";
-import { isHost } from "@caucus/base/internal";
-import { ANONYMOUS } from "@caucus/kv/internal";
+import { CaucusError, isHost, type Logger, parseAddress } from "@caucus/base";
 import {
+  ANONYMOUS,
   type Check,
   type NodeDefinition,
   nodeProblem,
   type Pairs,
   type Registration,
   registrationProblem,
-} from "@caucus/kv/registry";
-import { type Caller, CheckedCaller, type GossipService, type ServiceInfo } from "@caucus/node";
-import { aclPrincipalOf } from "@caucus/node/internal";
+} from "@caucus/kv";
+import {
+  aclPrincipalOf,
+  type Caller,
+  CheckedCaller,
+  type GossipService,
+  type ServiceInfo,
+} from "@caucus/node";
 import { addressRule } from "./core/address-rule.ts";
 import { ANNOUNCED_ID, announcedMeta, MEMBERS } from "./core/announced.ts";
 import { asDeclared, newRegistration, nodeNameOf } from "./core/definitions.ts";
@@ -40,7 +44,7 @@ import { createProbe } from "./probes/probe.ts";
 interface Declarations {
   readonly services: readonly Registration[];
   readonly checks: readonly Check[];
-  /** @internal Of instances that are not among `services`. Default none. */
+  /** Of instances that are not among `services`. Default none. */
   readonly attachedChecks?: readonly AttachedCheck[];
 }
 
@@ -82,7 +86,7 @@ export interface RunningRegistry {
   rightsVersion?(): number;
   /** For DNS. Undefined while this node does not know the role's grants. */
   mayRoleDiscover(role: string, service: string): boolean | undefined;
-  /** @internal For DNS: follows a token of Consul by its current secret, or else the anonymous one. */
+  /** For DNS: follows a token of Consul by its current secret, or else the anonymous one. */
   followToken(stopping: AbortSignal, secret?: () => string): TokenRules;
   /** Reads `declarations` again, and resolves once they are registered. If they can't be read, the old ones stay. */
   reload?(): Promise<void>;

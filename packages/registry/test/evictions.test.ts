@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EMPTY_REGISTRY, type RegistryNode, readRegistryNode } from "@caucus/kv/registry";
+import { EMPTY_REGISTRY, type RegistryNode, readRegistryNode } from "@caucus/kv";
 import { evictions } from "../src/core/presence/evictions.ts";
 import { SmallWorld } from "../testing/small-world.ts";
 

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng, nextInteger } from "@caucus/base";
-import { FEED_START, readFeedPage, readRegistryHead } from "@caucus/kv/registry";
+import { FEED_START, readFeedPage, readRegistryHead } from "@caucus/kv";
 import { Catalog } from "../src/core/catalog.ts";
-import { newRegistration } from "../src/index.ts";
 import {
   decodeSharedPage,
   encodeSharedPage,
   metaOfFacts,
+  newRegistration,
   packRows,
   SharedFeed,
   unpacked,
-} from "../src/internal.ts";
+} from "../src/index.ts";
 import { FleetFeed } from "../src/member/fleet-feed.ts";
 import { LOADS_MAX, LoadSlots } from "../src/member/load-slots.ts";
 import { SmallWorld } from "../testing/small-world.ts";

@@ -9,9 +9,8 @@ import {
   type Socket,
 } from "node:net";
 import { type TestContext, test } from "node:test";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
-import type { Check } from "@caucus/kv/registry";
+import { eventually, needs } from "@caucus/base/testing";
+import type { Check } from "@caucus/kv";
 import { addressRule } from "../src/core/address-rule.ts";
 import { newCheck } from "../src/index.ts";
 import type { AuthorityPaths } from "../src/probes/authorities.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { compareTexts } from "@caucus/base";
-import type { Check } from "@caucus/kv/registry";
+import type { Check } from "@caucus/kv";
 import { newCheck, newRegistration, type Registry } from "../src/index.ts";
 import { SmallWorld } from "../testing/small-world.ts";
 

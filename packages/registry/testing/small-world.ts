@@ -2,8 +2,16 @@
 import assert from "node:assert/strict";
 import { setImmediate as turn } from "node:timers/promises";
 import { CaucusError, silentLogger } from "@caucus/base";
-import { applyEnvelope, type Command, encodeEnvelope, PendingState } from "@caucus/kv";
-import { type Pairs, type Registration, readFeedPage, readRegistryHead } from "@caucus/kv/registry";
+import {
+  applyEnvelope,
+  type Command,
+  encodeEnvelope,
+  type Pairs,
+  PendingState,
+  type Registration,
+  readFeedPage,
+  readRegistryHead,
+} from "@caucus/kv";
 import type { Rumour } from "../src/core/presence/suspicions.ts";
 import type { ClusterLink, Probe, Timers } from "../src/driver/ports.ts";
 import { Registry } from "../src/driver/registry.ts";

@@ -1,6 +1,5 @@
 import { createSeededRng, type Logger, silentLogger } from "@caucus/base";
-import { eventually } from "@caucus/base/testing";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { eventually, steadyTime } from "@caucus/base/testing";
 import type { ClusterId, Member, MemberKey, PeerHandler, ReceiptTable } from "@caucus/raft";
 import type { NodeSecurity } from "@caucus/security";
 import type { NodeCallHandler } from "../src/calls/node-calls.ts";

@@ -1,15 +1,14 @@
 import { setMaxListeners } from "node:events";
 import type { Socket } from "node:net";
-import { assert } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
+import { assert, MEMORY } from "@caucus/base";
 import {
   type Caller,
   type NodeApi,
   type Right,
+  standingOf,
   uncheckedCaller,
   type WatchRequest,
 } from "@caucus/node";
-import { standingOf } from "@caucus/node/internal";
 import { Admission } from "./admission/admission.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
@@ -18,7 +17,7 @@ import { ClientMistakes } from "./auth/client-mistakes.ts";
 import { followExpiry } from "./auth/credential-expiry.ts";
 import { Passwords } from "./auth/passwords.ts";
 import { type RequestContext, STOPPING } from "./context/request-context.ts";
-import { REQUEST_BYTES_MAX } from "./internal-defaults.ts";
+import { REQUEST_BYTES_MAX } from "./defaults.ts";
 import type { Call } from "./limits/call.ts";
 import { HostNames } from "./limits/host-names.ts";
 import { ProbeLane } from "./limits/probe-lane.ts";
@@ -42,9 +41,8 @@ export class Server {
   readonly anybody: Caller | undefined;
   readonly hostNames: HostNames;
   readonly budgets: Budgets;
-  /** @internal */
   readonly longResponses: LongResponses = new LongResponses(MEMORY.cachedAnswers);
-  /** @internal The open waits and streams. A signal would search its listeners for each that comes or goes. */
+  /** The open waits and streams. A signal would search its listeners for each that comes or goes. */
   readonly lasting: Set<RequestContext> = new Set();
   /** Lets health checks overtake. */
   readonly lane: ProbeLane;
@@ -52,13 +50,11 @@ export class Server {
   /** Undefined without an audit log. */
   readonly auditor: Auditor | undefined;
   readonly refusals: AccessRefusals;
-  /** @internal */
   readonly mistakes: ClientMistakes;
   /** Undefined except on a member with a secret. */
   readonly passwords: Passwords | undefined;
   readonly locks: LockWaits;
   readonly metrics: Exporter;
-  /** @internal */
   readonly admission: Admission;
   #waits: Waits | undefined;
   readonly #authenticator: Authenticator | undefined;
@@ -91,7 +87,7 @@ export class Server {
     setMaxListeners(0, this.stopping);
   }
 
-  /** @internal Made when first needed, because it follows the leader with a timer. */
+  /** Made when first needed, because it follows the leader with a timer. */
   get waits(): Waits {
     this.#waits ??= new Waits(this);
     return this.#waits;

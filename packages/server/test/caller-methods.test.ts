@@ -3,11 +3,9 @@ import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { CaucusError } from "@caucus/base";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { steadyTime } from "@caucus/base/testing/internal";
+import { eventually, freePorts, steadyTime } from "@caucus/base/testing";
 import { type Command, limitsBy } from "@caucus/kv";
-import type { Caller } from "@caucus/node";
-import { KNOWN_STATE_LEVEL, startNode } from "@caucus/node";
+import { type Caller, KNOWN_STATE_LEVEL, startNode } from "@caucus/node";
 import { createSecret, createToken, NodeSecurity } from "@caucus/security";
 import { Call, Server } from "../src/index.ts";
 

@@ -1,5 +1,5 @@
 import { rm, stat, writeFile } from "node:fs/promises";
-import { saveWhole } from "@caucus/base/internal/files";
+import { saveWhole } from "@caucus/base/private-files";
 
 /** Replaces a file atomically: after a crash, it has either the old content or the new. */
 export async function replaceFile(

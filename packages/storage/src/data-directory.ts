@@ -1,6 +1,5 @@
 import { join } from "node:path";
-import { CaucusError } from "@caucus/base";
-import { shellWord } from "@caucus/base/internal";
+import { CaucusError, shellWord } from "@caucus/base";
 
 /** The paths of a member's files in its data directory. */
 export interface DataDirectory {

@@ -2,8 +2,7 @@
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { CaucusError } from "@caucus/base";
-import { shellWord } from "@caucus/base/internal";
+import { CaucusError, shellWord } from "@caucus/base";
 import { dataDirectory } from "./data-directory.ts";
 
 /** The folder in which new storage is built. */

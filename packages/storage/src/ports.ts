@@ -68,7 +68,7 @@ export interface OpenedStorage {
   readonly identity: IdentityStore;
   readonly logStore: LogStore;
   readonly stateStore: StateStore;
-  /** @internal Undefined if the storage has no disk. */
+  /** Undefined if the storage has no disk. */
   readonly readers?: ReaderThreads | undefined;
   /** Undefined if the storage has no disk. */
   readonly meter?: StorageMeter | undefined;

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { mkdir, rename, rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { makeDirectory, syncDirectory } from "@caucus/base/internal/files";
+import { makeDirectory, syncDirectory } from "@caucus/base/private-files";
 import { dataDirectory } from "./data-directory.ts";
 import { openStorage, type StorageOptions } from "./database/open-storage.ts";
 import { readIdentityFile } from "./identity-file.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { loadRocksBinding } from "../src/rocksdb/binding.ts";
 import { RocksDatabase } from "../src/rocksdb/rocks-database.ts";
 import { temporaryDirectory } from "./child-process.ts";

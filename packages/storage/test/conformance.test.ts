@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { testStateStore } from "@caucus/kv/testing";
 import { testLogStore } from "@caucus/raft/testing";
 import { openStorage, type StorageOptions } from "@caucus/storage";

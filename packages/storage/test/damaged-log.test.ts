@@ -3,7 +3,7 @@ import { open, readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { discardStorage, openStorage } from "@caucus/storage";
 import { startProgram, temporaryDirectory, WRITER_PROGRAM } from "./child-process.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { before, test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { discardStorage, engineOf, openStorage } from "@caucus/storage";
 import { copyBuild } from "./build-copy.ts";
 import { startProgram } from "./child-process.ts";

@@ -6,7 +6,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it, test } from "node:test";
 import { setInterval } from "node:timers/promises";
-import { scaled } from "@caucus/base/testing/internal";
+import { scaled } from "@caucus/base/testing";
 import { batch, ENGINES, settled } from "./harness.ts";
 import { killRounds } from "./kill-rounds.ts";
 import { flush, inDirectory, records, restOf, whileOpen, withStorage } from "./with-storage.ts";

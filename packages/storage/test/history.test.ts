@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { checkHistory } from "@caucus/kv/testing/history-property";
 import { type OpenedStorage, openMemoryStorage } from "@caucus/storage";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { startProgram, temporaryDirectory, WRITER_PROGRAM } from "./child-process.ts";
 import { killRounds } from "./kill-rounds.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng, finishSteps, nextInteger } from "@caucus/base";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { ChangeMap, compareBytes, type StateChange } from "@caucus/kv";
 import { openMemoryStorage } from "@caucus/storage";
 import { DatabaseStateStore } from "../src/database/database-state-store.ts";

@@ -1,4 +1,4 @@
-import { MEMORY } from "@caucus/base/internal";
+import { MEMORY } from "@caucus/base";
 import { dataDirectory } from "../src/data-directory.ts";
 import { attachWriter } from "../src/database/attach-writer.ts";
 import { chooseEngine } from "../src/database/engines.ts";

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { eventually, needs } from "@caucus/base/testing";
 import type { OpenedStorage } from "@caucus/storage";
 import { settled, stateStoreAccess } from "./harness.ts";
 import { COUNTER, DATA } from "./reader-tasks.ts";

@@ -4,9 +4,8 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { MEMORY } from "@caucus/base/internal";
-import { eventually } from "@caucus/base/testing";
-import { needs } from "@caucus/base/testing/internal";
+import { MEMORY } from "@caucus/base";
+import { eventually, needs } from "@caucus/base/testing";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { type DataDirectory, dataDirectory } from "../src/data-directory.ts";
 import { loadEngine } from "../src/database/engines.ts";

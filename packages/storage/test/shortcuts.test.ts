@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { finishSteps } from "@caucus/base";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import * as kv from "@caucus/kv";
-import { EventIndex, isInside, KeyCounts } from "@caucus/kv/internal";
+import { EventIndex, isInside, KeyCounts } from "@caucus/kv";
 import { type EngineName, openMemoryStorage, openStorage } from "@caucus/storage";
 import fc from "fast-check";
 import { ENGINES, settled, stateStoreAccess } from "./harness.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { dataDirectory } from "../src/data-directory.ts";
 import { DatabaseStateStore } from "../src/database/database-state-store.ts";
 import { loadEngine, openDatabase } from "../src/database/engines.ts";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng, nextInteger, type Rng } from "@caucus/base";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import type { StateChange } from "@caucus/kv";
 import { EMPTY_CONFIGURATION, type Entry, type HardState, type LogBatch } from "@caucus/raft";
 import {

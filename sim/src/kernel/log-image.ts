@@ -1,6 +1,13 @@
 import { assert } from "@caucus/base";
-import type { Entry, HardState, LogIndex, LogReader, LogState, Term } from "@caucus/raft";
-import { entryBytes } from "@caucus/raft";
+import {
+  type Entry,
+  entryBytes,
+  type HardState,
+  type LogIndex,
+  type LogReader,
+  type LogState,
+  type Term,
+} from "@caucus/raft";
 
 /** Read access to a log, for checkers. */
 export interface LogView {

@@ -1,5 +1,5 @@
 /** Lets the seed choose the sizes at which the code under test switches algorithms. */
-import { THRESHOLDS, type Thresholds } from "@caucus/kv/internal";
+import { THRESHOLDS, type Thresholds } from "@caucus/kv";
 import { Dice } from "./dice.ts";
 
 export const REAL_THRESHOLDS: Thresholds = { ...THRESHOLDS };

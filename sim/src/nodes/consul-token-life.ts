@@ -3,7 +3,7 @@
  * these records, while a client uses the token on all nodes, during and after each change.
  */
 import { CaucusError, encodeUtf8 } from "@caucus/base";
-import { ACL_RULES, type AclLevel, type AclRecord } from "@caucus/kv/internal";
+import { ACL_RULES, type AclLevel, type AclRecord } from "@caucus/kv";
 import { CheckedCaller, type Command } from "@caucus/node";
 import type { Dice } from "../kernel/dice.ts";
 import { ConsulTokenChecker, type TokenLevel, type TokenUse } from "./checkers/consul-tokens.ts";

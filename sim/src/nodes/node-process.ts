@@ -10,7 +10,6 @@ import type { Command, NodeOptions, WriteOptions, WriteResult } from "@caucus/no
 import { ClusterNode, type Runtime, resolveNodeConfig } from "@caucus/node/testing";
 import {
   type Configuration,
-  decodeConfiguration,
   EMPTY_CONFIGURATION,
   type LogBatch,
   type LogIndex,
@@ -19,6 +18,7 @@ import {
   type MessageKind,
   type RaftDriver,
 } from "@caucus/raft";
+import { decodeConfiguration } from "@caucus/raft/internal";
 import type { BootstrapPromise, NodeCallHandler } from "@caucus/rpc";
 import type { StoredIdentity } from "@caucus/storage";
 import { Dice } from "../kernel/dice.ts";

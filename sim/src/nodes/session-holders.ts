@@ -6,12 +6,13 @@ import { CaucusError, encodeUtf8 } from "@caucus/base";
 import {
   type Command,
   getRecord,
+  leaseOfSession,
+  NODE_ALIVE_CHECK,
   readAppliedPosition,
   readLease,
   readStateLevel,
   STATE_LEVEL,
 } from "@caucus/kv";
-import { leaseOfSession, NODE_ALIVE_CHECK } from "@caucus/kv/internal";
 import type { WriteResult } from "@caucus/node";
 import type { ClusterId, LogIndex } from "@caucus/raft";
 import type { Dice } from "../kernel/dice.ts";

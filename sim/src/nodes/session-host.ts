@@ -1,8 +1,13 @@
 /** A node of the registry on which sessions depend, with a check of its own and one of an instance. */
 import { encodeUtf8 } from "@caucus/base";
-import type { Command, PointReader } from "@caucus/kv";
-import { NODE_ALIVE_CHECK } from "@caucus/kv/internal";
-import { type Check, type RegistryCommand, readRegistryNode } from "@caucus/kv/registry";
+import {
+  type Check,
+  type Command,
+  NODE_ALIVE_CHECK,
+  type PointReader,
+  type RegistryCommand,
+  readRegistryNode,
+} from "@caucus/kv";
 import { NODE_EXISTS } from "./checkers/consul-sessions.ts";
 
 export const NODE_CHECK = "disk";

@@ -1,6 +1,12 @@
 import { encodeUtf8 } from "@caucus/base";
-import { type Command, type LeaderStamps, prefixEnd, readCounters, STATE_LEVEL } from "@caucus/kv";
-import { readSpaceUse } from "@caucus/kv/internal";
+import {
+  type Command,
+  type LeaderStamps,
+  prefixEnd,
+  readCounters,
+  readSpaceUse,
+  STATE_LEVEL,
+} from "@caucus/kv";
 import type { RaftProcess } from "./raft-process.ts";
 import type { RaftWorld } from "./raft-world.ts";
 

@@ -3,13 +3,8 @@
  * that destroys a majority proves nothing. Every configuration that is in force, or may still come
  * into force, counts: the last committed one, and all that a leader has appended after it.
  */
-import {
-  type Configuration,
-  decodeConfiguration,
-  isJoint,
-  type LogIndex,
-  type MemberKey,
-} from "@caucus/raft";
+import { type Configuration, isJoint, type LogIndex, type MemberKey } from "@caucus/raft";
+import { decodeConfiguration } from "@caucus/raft/internal";
 import type { Counters } from "../kernel/counters.ts";
 import type { RaftChecker } from "./checkers/raft-checker.ts";
 import { hasMajority } from "./majority.ts";

@@ -8,6 +8,7 @@ import {
   type Command,
   currentRevision,
   encodePrincipal,
+  encodeSliced,
   getRecord,
   type KeyRecord,
   type LeaderStamps,
@@ -15,14 +16,13 @@ import {
   readAppliedPosition,
   readStateLevel,
   type SessionTag,
+  type Slicing,
   STATE_LEVEL,
   type StateStore,
   wrapCommand,
 } from "@caucus/kv";
-import { encodeSliced, type Slicing } from "@caucus/kv/internal";
-import type { KeyWatch, WatchRequest, WatchSink } from "@caucus/node";
+import { type KeyWatch, WatchHub, type WatchRequest, type WatchSink } from "@caucus/node";
 import { KvStateMachine } from "@caucus/node/state-machine";
-import { WatchHub } from "@caucus/node/watch-hub";
 import {
   encodeMessages,
   type MemberKey,

@@ -6,22 +6,20 @@
  */
 import {
   type Command,
+  type ConsulSession,
   decodeCommand,
   type KeyRecord,
+  leaseOfSession,
   listLeaseKeys,
   listRecords,
+  type OpenDeletion,
   openEnvelope,
+  readConsulSession,
   readCounters,
   readLease,
   STATE_LEVEL,
   type StateCounters,
 } from "@caucus/kv";
-import {
-  type ConsulSession,
-  leaseOfSession,
-  type OpenDeletion,
-  readConsulSession,
-} from "@caucus/kv/internal";
 import type { Entry, LogIndex } from "@caucus/raft";
 import { keyText, StateImage } from "../kernel/state-image.ts";
 import { SlicedState, type SlicedStep } from "./slices/sliced-state.ts";

@@ -3,7 +3,8 @@
  * of a write, just after an election, or while a joint configuration needs two majorities. Random
  * timing rarely hits such moments, but that is where bugs do the most harm.
  */
-import { type Configuration, decodeConfiguration, isJoint, type MemberKey } from "@caucus/raft";
+import { type Configuration, isJoint, type MemberKey } from "@caucus/raft";
+import { decodeConfiguration } from "@caucus/raft/internal";
 import type { Dice } from "../kernel/dice.ts";
 import type { ObservedNode, RaftChecker } from "./checkers/raft-checker.ts";
 import type { RaftCluster } from "./raft-machine.ts";

@@ -9,9 +9,10 @@ import {
   encodeEnvelope,
   KNOWN_STATE_LEVEL,
   PendingState,
+  type RegistryCommand,
+  readRegistryHead,
 } from "@caucus/kv";
-import { type RegistryCommand, readRegistryHead } from "@caucus/kv/registry";
-import { packRows, SharedFeed } from "@caucus/registry/internal";
+import { packRows, SharedFeed } from "@caucus/registry";
 import { MEMBERS, type RegistryWorld } from "./registry-world.ts";
 
 export class Replica {

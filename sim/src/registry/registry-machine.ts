@@ -1,8 +1,14 @@
 /** A machine with the real registry of a node, and the health of the services that run beside it. */
 import { silentLogger } from "@caucus/base";
-import { newRegistration, type Registration, type RegistryUser } from "@caucus/registry";
-import { metaOfFacts } from "@caucus/registry/internal";
-import { type Leadership, Registry, type Rumour } from "@caucus/registry/simulation";
+import {
+  type Leadership,
+  metaOfFacts,
+  newRegistration,
+  type Registration,
+  Registry,
+  type RegistryUser,
+  type Rumour,
+} from "@caucus/registry";
 import type { ModelLog } from "./model-log.ts";
 import { MEMBERS, NAMESAKE, type RegistryWorld } from "./registry-world.ts";
 import { virtualLink } from "./virtual-link.ts";

@@ -1,4 +1,4 @@
-import { readRegistryNode } from "@caucus/kv/registry";
+import { readRegistryNode } from "@caucus/kv";
 import type { RegistryMachine, Site } from "./registry-machine.ts";
 
 /** V10: what still differs between the machines, the state and the copies; undefined if nothing does. */

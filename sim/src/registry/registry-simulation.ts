@@ -3,8 +3,8 @@
  * outage of all members. Nodes use promises, so a turn of the real event loop follows each event.
  */
 import { setImmediate } from "node:timers/promises";
-import { type RegistryCommand, readRegistryEvent, readRegistryNode } from "@caucus/kv/registry";
-import { factsOf } from "@caucus/registry/internal";
+import { type RegistryCommand, readRegistryEvent, readRegistryNode } from "@caucus/kv";
+import { factsOf } from "@caucus/registry";
 import { Counters } from "../kernel/counters.ts";
 import { Dice } from "../kernel/dice.ts";
 import { Scheduler } from "../kernel/scheduler.ts";

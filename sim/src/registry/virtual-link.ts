@@ -1,8 +1,7 @@
 /** The calls of one process to the members, over a network that loses and delays them. */
 import { CaucusError } from "@caucus/base";
-import { FEED_PAGE, type FeedCursor, type FeedPage, readFeedPage } from "@caucus/kv/registry";
-import { unpacked } from "@caucus/registry/internal";
-import type { ClusterLink } from "@caucus/registry/simulation";
+import { FEED_PAGE, type FeedCursor, type FeedPage, readFeedPage } from "@caucus/kv";
+import { type ClusterLink, unpacked } from "@caucus/registry";
 import type { ModelLog, Replica } from "./model-log.ts";
 import { MEMBERS, type RegistryWorld } from "./registry-world.ts";
 

@@ -1,5 +1,5 @@
 /**
- * `npm run release -- --repository URL`: creates the archives for npm in release/. Nothing leaves
+ * `npm run release -- --repository URL`: creates the client's archives in release/. Nothing leaves
  * this machine: to publish them, run the printed commands.
  */
 import { spawnSync } from "node:child_process";
@@ -9,8 +9,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Repository } from "../tidy/repository.ts";
 import { staleFiles } from "../tidy/stale-output.ts";
-import { publishedPackages } from "./published-packages.ts";
-import { stagePackage } from "./stage-package.ts";
+import { PUBLISHED, stagePackage } from "./stage-package.ts";
 
 const TARGET = "release";
 
@@ -36,15 +35,14 @@ rmSync(TARGET, { recursive: true, force: true });
 mkdirSync(TARGET);
 const staged = mkdtempSync(join(tmpdir(), "caucus-release-"));
 try {
-  const folders = publishedPackages(process.cwd());
-  for (const folder of folders) {
+  for (const folder of PUBLISHED) {
     const target = join(staged, folder);
     stagePackage(process.cwd(), folder, target, repository);
     pack(target);
   }
   const { version } = JSON.parse(readFileSync("package.json", "utf8")) as { version: string };
   console.log(`\nNothing was published. To publish version ${version}, in this order:`);
-  for (const folder of folders) {
+  for (const folder of PUBLISHED) {
     console.log(`  npm publish ${TARGET}/caucus-${folder.split("/").at(-1)}-${version}.tgz`);
   }
 } finally {

@@ -6,7 +6,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { parseArgs } from "node:util";
-import { publishedPackages } from "./published-packages.ts";
+import { workspacesOf } from "../workspaces.ts";
 import { stageEntries } from "./stage-entries.ts";
 import { stagePackage } from "./stage-package.ts";
 import { removeUnusedTypes } from "./unused-types.ts";
@@ -40,7 +40,7 @@ const { values } = parseArgs({
 const TARGET = join(values.target ?? ".", "dist");
 const SCOPE = join(TARGET, "node_modules/@caucus");
 
-const folders = publishedPackages(".");
+const folders = workspacesOf(".").filter((folder) => folder.startsWith("packages/"));
 rmSync(TARGET, { recursive: true, force: true });
 for (const folder of folders) stagePackage(".", folder, join(SCOPE, basename(folder)));
 cpSync("packages/cli/dist/bundle", join(SCOPE, "cli/dist/bundle"), { recursive: true });

@@ -13,6 +13,9 @@ interface Manifest {
   readonly [field: string]: unknown;
 }
 
+/** The client, after the packages that it needs. All else reaches users in the archive of `npm pack`. */
+export const PUBLISHED: readonly string[] = ["packages/base", "packages/api", "packages/client"];
+
 /** Fields that matter only in this repository. */
 const LEFT_OUT: ReadonlySet<string> = new Set(["private", "scripts", "devDependencies"]);
 

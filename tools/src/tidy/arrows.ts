@@ -131,7 +131,7 @@ function refusal(path: string, folder: string, specifier: string): string | unde
   }
   const target = siblingOf(specifier);
   // The records of the registry and of rights are part of the replicated state, and as pure as its rules.
-  if (isPure(path) && target !== "base" && !/^@caucus\/kv\/(registry|internal)$/.test(specifier))
+  if (isPure(path) && target !== "base" && specifier !== "@caucus/kv")
     return "core and wire import only themselves and @caucus/base";
   if (target === undefined || target === nameOf(folder)) return undefined;
   return mayImport(folder, target) ? undefined : `${folder} must not import it`;

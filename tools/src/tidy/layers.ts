@@ -15,7 +15,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["grpc", "driver core wire"],
   ["kv", "core wire model"],
   ["registry", "member probes driver core"],
-  ["agent", "internal.ts registry-link.ts fleet-reader.ts agent.ts rights.ts forwarding members"],
+  ["agent", "index.ts registry-link.ts fleet-reader.ts agent.ts rights.ts forwarding members"],
   [
     "server",
     "admission metrics locks waits streams http responses auth audit context memory limits",
@@ -23,7 +23,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["etcd", "source metrics transport services calls generated"],
   [
     "consul",
-    "internal.ts acl files sessions txn writes reads keys parse-hcl.ts filter calls options.ts",
+    "index.ts acl files sessions txn writes reads keys parse-hcl.ts filter calls options.ts",
   ],
   [
     "http",

@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { installed } from "@caucus/base/testing/internal";
+import { installed } from "@caucus/base/testing";
 import { listFiles } from "../../src/source-tree.ts";
 
 /** Programs of a Mac with Node.js and git. No others are on the PATH. */

@@ -7,7 +7,7 @@ import {
   CLIENT_FAULT_HEADER,
   RETRY_FOR_HEADER,
   TRY_ANOTHER_HEADER,
-} from "@caucus/node/internal";
+} from "@caucus/node";
 import { foreignCluster, isForwarded, relayedHeaders } from "../members/forwarded-headers.ts";
 import type { Attempt, MemberPool } from "../members/member-pool.ts";
 import type { PooledMember } from "../members/member-source.ts";

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { ASKS_OTHERS_HEADER } from "@caucus/node/internal";
+import { ASKS_OTHERS_HEADER } from "@caucus/node";
 import { answeredHeaders, forwardedHeaders } from "../members/forwarded-headers.ts";
 import type { PooledMember } from "../members/member-source.ts";
 import type { CallOutcome, MemberAnswer } from "../members/relay-call.ts";

@@ -1,7 +1,11 @@
 /** The calls that an agent itself makes to members, each with a timeout. */
 import { CaucusError, isErrorCode, isErrorReason } from "@caucus/base";
-import { commandError, INVALID_CREDENTIAL } from "@caucus/node";
-import { AGENT_TOKEN_HEADER, FOR_CONSUL_HEADER } from "@caucus/node/internal";
+import {
+  AGENT_TOKEN_HEADER,
+  commandError,
+  FOR_CONSUL_HEADER,
+  INVALID_CREDENTIAL,
+} from "@caucus/node";
 import { CLUSTER_HEADER } from "./forwarded-headers.ts";
 import { ANSWERED_MS } from "./gossiped-members.ts";
 import { MemberExchange, type WholeAnswer } from "./member-exchange.ts";

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { parse as parseQuery } from "node:querystring";
 import type { Readable } from "node:stream";
-import type { GrpcConnection } from "@caucus/grpc/internal";
+import type { GrpcConnection } from "@caucus/grpc";
 import { forwardedHeaders, relayedHeaders } from "./forwarded-headers.ts";
 import type { PooledMember } from "./member-source.ts";
 import { relayCall } from "./relay-call.ts";

@@ -1,10 +1,20 @@
 import { Agent, type ClientRequest, type RequestOptions, request } from "node:http";
 import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import { createSecureContext, type SecureContext } from "node:tls";
-import { type Address, CaucusError, formatAddress, HostCache, type Logger } from "@caucus/base";
-import { everySecond } from "@caucus/base/internal";
-import { CLUSTER_SERVER_NAME, type NodeSecurity } from "@caucus/security";
-import { AGENT_PROOF_HEADER, agentProofOf } from "@caucus/security/internal";
+import {
+  type Address,
+  CaucusError,
+  everySecond,
+  formatAddress,
+  HostCache,
+  type Logger,
+} from "@caucus/base";
+import {
+  AGENT_PROOF_HEADER,
+  agentProofOf,
+  CLUSTER_SERVER_NAME,
+  type NodeSecurity,
+} from "@caucus/security";
 import { type ClusterInSight, clusterInSight } from "./cluster-in-sight.ts";
 import { ListedMembers } from "./listed-members.ts";
 import type { MemberLink, MemberSource, PooledMember, Sighting } from "./member-source.ts";

@@ -9,7 +9,7 @@ import {
   STATUS_CODES,
   type StreamListener,
   statusIn,
-} from "@caucus/grpc/internal";
+} from "@caucus/grpc";
 import { decodeRelayedAnswer, RELAY_MESSAGE_BYTES_MAX, RELAY_METHOD } from "./relay-messages.ts";
 
 /** An answer without the headers of its connection. */

@@ -1,6 +1,6 @@
 import type { ClientRequest } from "node:http";
 import type { Socket } from "node:net";
-import { GrpcConnection, TurnPacer } from "@caucus/grpc/internal";
+import { GrpcConnection, TurnPacer } from "@caucus/grpc";
 import type { NodeSecurity } from "@caucus/security";
 import { RELAY_MESSAGE_BYTES_MAX, RELAY_PATH, RELAY_PROTOCOL } from "./relay-messages.ts";
 import { whenConnected } from "./when-connected.ts";

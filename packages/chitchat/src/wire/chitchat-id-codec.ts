@@ -1,5 +1,11 @@
-import { ByteReader, ByteWriter, DecodeError, formatIp, parseIp } from "@caucus/base";
-import { areEqualBytes } from "@caucus/base/internal";
+import {
+  areEqualBytes,
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  formatIp,
+  parseIp,
+} from "@caucus/base";
 import type { ChitchatId } from "../core/chitchat-id.ts";
 import type { SocketAddress } from "../core/socket-address.ts";
 import { hashOf } from "./byte-hash.ts";

@@ -1,7 +1,6 @@
 /** What the commands share that make the first node of a new cluster: options, errors and advice. */
 
-import { CaucusError } from "@caucus/base";
-import { shellWord } from "@caucus/base/internal";
+import { CaucusError, shellWord } from "@caucus/base";
 import { ExitError, isDiskFull, systemCode } from "../command/exit-codes.ts";
 import type { AnySchema } from "../options/option-schema.ts";
 import { deniedDirectory } from "./denied-directory.ts";

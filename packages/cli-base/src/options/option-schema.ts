@@ -47,7 +47,7 @@ export interface IntegerOption extends OptionBase, NumberRange {
   readonly required?: boolean;
   /** Describes what happens if the option is not given, for `--help`. */
   readonly defaultText?: string;
-  /** @internal It also takes a time, whose text is then its value. */
+  /** It also takes a time, whose text is then its value. */
   readonly takesTime?: true;
 }
 

@@ -9,9 +9,9 @@ import {
   type LogLevel,
   type LogLevelSwitch,
   printable,
+  terminalText,
 } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
-import { terminalText } from "@caucus/base/internal";
 import { pino } from "pino";
 import type PinoPretty from "pino-pretty";
 import { ExitError, systemCode } from "../command/exit-codes.ts";

@@ -1,6 +1,5 @@
 /** What commands print of the results of the client. */
-import { apiJson } from "@caucus/base";
-import { terminalText } from "@caucus/base/internal";
+import { apiJson, terminalText } from "@caucus/base";
 import type { StoredValue } from "@caucus/client";
 import type { ByteSink, CommandContext } from "../command/command.ts";
 

@@ -1,6 +1,6 @@
 /** Output that holds a secret, which a shell may have redirected to a file. */
 import { fsyncSync } from "node:fs";
-import { makeDurable, makePrivate } from "@caucus/base/internal/files";
+import { makeDurable, makePrivate } from "@caucus/base/private-files";
 import type { ByteSink } from "../command/command.ts";
 import { ExitError, isDiskFull, systemCode } from "../command/exit-codes.ts";
 

@@ -1,5 +1,5 @@
 /** Keeps text of users and other machines from steering a terminal, or from reordering what it shows. */
-import { terminalText } from "@caucus/base/internal";
+import { terminalText } from "@caucus/base";
 import type { ByteSink } from "../command/command.ts";
 import type { TextSink } from "./console-logger.ts";
 

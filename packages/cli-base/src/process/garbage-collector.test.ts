@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 
 /** Prints the largest young generation, in MiB, while objects survive and a thread starts, and that of a later thread. */
 const PROGRAM = `
-  import { MEMORY, setMemory } from "${import.meta.resolve("@caucus/base/internal")}";
+  import { MEMORY, setMemory } from "${import.meta.resolve("@caucus/base")}";
   import { limitYoungGeneration } from "${import.meta.resolve("./garbage-collector.js")}";
   setMemory({ ...MEMORY, youngGeneration: 8 * 2 ** 20 });
   limitYoungGeneration(undefined, new AbortController().signal);

@@ -5,7 +5,7 @@ import {
   memorySizes,
   READER_YOUNG_GENERATION_MB,
   setMemory,
-} from "@caucus/base/internal";
+} from "@caucus/base";
 
 /**
  * How far the heap may grow from one full collection to the next. After a quiet spell, V8 chooses so

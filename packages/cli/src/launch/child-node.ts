@@ -1,9 +1,9 @@
 /** A node that a program runs as its child. It keeps its addresses and its data through restarts. */
 import { CaucusError, parseAddress } from "@caucus/base";
-import { EXIT_CODES, optionName, withoutOwnVariables } from "@caucus/cli-base/internal";
-import { accessOptions } from "@caucus/cli-base/internal/client";
+import { EXIT_CODES, optionName, withoutOwnVariables } from "@caucus/cli-base";
+import { accessOptions } from "@caucus/cli-base/client";
 import { type Client, createClient } from "@caucus/client";
-import type { NodeFlags } from "@caucus/daemon/internal/options";
+import type { NodeFlags } from "@caucus/daemon/options";
 import { onHandledSignal } from "./interruption.ts";
 import type { Refused } from "./resolve-options.ts";
 import { type NodeExit, type SpawnedNode, spawnNode } from "./spawn-node.ts";

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { saveText } from "@caucus/base/internal/files";
-import { readSmallFile } from "@caucus/cli-base/internal";
+import { saveText } from "@caucus/base/private-files";
+import { readSmallFile } from "@caucus/cli-base";
 import type { Client } from "@caucus/client";
 
 const TOKEN_TTL_MS: number = 7 * 86_400_000;

@@ -7,8 +7,8 @@ import {
   nearestName,
   optionName,
   parseValue,
-} from "@caucus/cli-base/internal";
-import { NODE_SCHEMA } from "@caucus/daemon/internal/options";
+} from "@caucus/cli-base";
+import { NODE_SCHEMA } from "@caucus/daemon/options";
 
 const SCHEMA = NODE_SCHEMA as AnySchema;
 const FIELDS = namesOf(SCHEMA);

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import type { Environment } from "@caucus/cli-base/internal";
+import type { Environment } from "@caucus/cli-base";
 import { MAIN_PATH } from "../main-path.ts";
 
 export interface SpawnOptions {

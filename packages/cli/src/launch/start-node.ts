@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { PortBlock } from "@caucus/base/internal/ports";
+import { PortBlock } from "@caucus/base/port-block";
 import { type ChildNode, launchNode, type NodeOwner, type StartNodeOptions } from "./child-node.ts";
 import { ScratchFolder } from "./scratch-folder.ts";
 import type { SpawnedNode } from "./spawn-node.ts";

@@ -6,8 +6,8 @@ import {
   ANONYMOUS_TOKEN,
   BOOTSTRAPPED,
   BUILT_IN_ACLS,
-} from "@caucus/kv/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
+} from "@caucus/kv";
+import { invalid, quote } from "@caucus/server/http";
 import { Fields } from "../writes/fields.ts";
 import { type AclKind, type AclScene, draftIn, idOf, recordOf } from "./acl-kind.ts";
 import { BINDING_RULES, METHODS } from "./auth-methods.ts";

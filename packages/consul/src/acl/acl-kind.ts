@@ -1,7 +1,7 @@
 /** What tokens, policies, roles, auth methods and binding rules have in common. */
 import { hash } from "node:crypto";
-import { ACL_RULES, type AclRecord, type AclRule, type AclType } from "@caucus/kv/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { ACL_RULES, type AclRecord, type AclRule, type AclType } from "@caucus/kv";
+import { invalid, quote } from "@caucus/server/http";
 import { NO_SCOPES } from "../calls/refusals.ts";
 import type { Fields } from "../writes/fields.ts";
 

@@ -6,9 +6,9 @@ import {
   ANONYMOUS_TOKEN,
   BOOTSTRAPPED,
   MANAGEMENT_POLICY,
-} from "@caucus/kv/internal";
+} from "@caucus/kv";
 import type { RequiredPermission } from "@caucus/node";
-import { invalid, PLAIN } from "@caucus/server/internal/http";
+import { invalid, PLAIN } from "@caucus/server/http";
 import { OF_BLOCKING } from "../calls/query.ts";
 import { sendPages, tellIndex } from "../calls/reading.ts";
 import { KnownRefusal } from "../calls/refusals.ts";

@@ -10,7 +10,7 @@ import {
   isOrphan,
   readAcl,
   readAclByAlias,
-} from "@caucus/kv/internal";
+} from "@caucus/kv";
 import type { AccessControl, Command } from "@caucus/node";
 import { writeOptionsOf } from "../calls/reading.ts";
 import { KnownRefusal } from "../calls/refusals.ts";

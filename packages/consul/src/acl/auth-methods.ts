@@ -1,6 +1,6 @@
 /** Reads the bodies of auth methods and binding rules. */
-import { type JwtKey, type LoginRules, parseJwtKeys } from "@caucus/security/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { type JwtKey, type LoginRules, parseJwtKeys } from "@caucus/security";
+import { invalid, quote } from "@caucus/server/http";
 import { durationMs } from "../calls/duration.ts";
 import { compileFilter, type Shape } from "../filter/compile-filter.ts";
 import { Fields } from "../writes/fields.ts";

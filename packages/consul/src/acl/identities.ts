@@ -1,6 +1,6 @@
 /** What gives a token or a role its rights: policies, roles, identities and Consul's templates of policies. */
-import type { AclRule, AclType } from "@caucus/kv/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
+import type { AclRule, AclType } from "@caucus/kv";
+import { invalid, quote } from "@caucus/server/http";
 import type { Fields } from "../writes/fields.ts";
 import { type AclDocument, type AclScene, isHere, unlessEmpty, variableIn } from "./acl-kind.ts";
 import { readPolicy } from "./policy-rules.ts";

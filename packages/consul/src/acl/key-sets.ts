@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { get as getByTls } from "node:https";
 import { CaucusError, putNewest } from "@caucus/base";
-import { type JwtKey, parseJwtKeys } from "@caucus/security/internal";
+import { type JwtKey, parseJwtKeys } from "@caucus/security";
 import type { JwtMethod } from "./auth-methods.ts";
 
 const BYTES_MAX: number = 256 * 1_024;

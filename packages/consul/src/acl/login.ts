@@ -1,9 +1,9 @@
 /** `/v1/acl/login` and `logout`: a JWT is exchanged for a token with the rights that binding rules give it. */
 import { CaucusError } from "@caucus/base";
-import { type AclRecord, ANONYMOUS_TOKEN } from "@caucus/kv/internal";
+import { type AclRecord, ANONYMOUS_TOKEN } from "@caucus/kv";
 import type { Caller } from "@caucus/node";
-import { type Claims, verifyLogin } from "@caucus/security/internal";
-import { bearerOf, invalid, PLAIN, quote } from "@caucus/server/internal/http";
+import { type Claims, verifyLogin } from "@caucus/security";
+import { bearerOf, invalid, PLAIN, quote } from "@caucus/server/http";
 import { KnownRefusal } from "../calls/refusals.ts";
 import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { compileFilter } from "../filter/compile-filter.ts";

@@ -2,8 +2,8 @@
  * Reads the text of a policy. A rule that Caucus can't follow allows less, never more, and is reported.
  * A text with an unknown word or with two meanings is refused.
  */
-import { ACL_LIMITS, ACL_RESOURCES, type AclLevel, type AclRule } from "@caucus/kv/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { ACL_LIMITS, ACL_RESOURCES, type AclLevel, type AclRule } from "@caucus/kv";
+import { invalid, quote } from "@caucus/server/http";
 import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../parse-hcl.ts";
 
 /** Consul's own log warns of larger entries. */

@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError, type Logger } from "@caucus/base";
-import { ACL_RULES, type AclRecord, type AclRule, BUILT_IN_ACLS } from "@caucus/kv/internal";
+import { ACL_RULES, type AclRecord, type AclRule, BUILT_IN_ACLS } from "@caucus/kv";
 import type { RunningNode } from "@caucus/node";
 import { CONSUL_DEFAULTS } from "../options.ts";
 import { Fields } from "../writes/fields.ts";

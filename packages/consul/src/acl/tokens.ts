@@ -1,7 +1,7 @@
 /** Reads the bodies of policies, roles and tokens. */
 import { hash, randomUUID } from "node:crypto";
-import { type AclRecord, ANONYMOUS_TOKEN } from "@caucus/kv/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { type AclRecord, ANONYMOUS_TOKEN } from "@caucus/kv";
+import { invalid, quote } from "@caucus/server/http";
 import type { Fields } from "../writes/fields.ts";
 import {
   type AclKind,

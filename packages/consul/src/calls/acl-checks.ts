@@ -1,13 +1,7 @@
 /** How routes judge a token of Consul, beyond what the state does for all APIs. */
-import {
-  type AclAccess,
-  type AclDemand,
-  type AclRights,
-  aclAllows,
-  spellingOf,
-} from "@caucus/kv/internal";
+import { type AclAccess, type AclDemand, type AclRights, aclAllows, spellingOf } from "@caucus/kv";
 import { foldCase } from "@caucus/registry";
-import { registryOf, userOf } from "@caucus/server/internal/http";
+import { registryOf, userOf } from "@caucus/server/http";
 import type { ConsulCall, ConsulConfig } from "./routes.ts";
 
 /** On a member: the rules of the client, if it has a token of Consul. */

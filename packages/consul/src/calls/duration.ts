@@ -1,4 +1,4 @@
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 
 const UNIT_MS = { ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, ms: 1, s: 1e3, m: 6e4, h: 36e5 } as const;
 const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g;

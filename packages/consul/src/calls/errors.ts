@@ -1,7 +1,7 @@
 /** Errors as Consul sends them: one line of text. */
 import { printable, withoutSecrets } from "@caucus/base";
-import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
-import { type Problem, problemOfThrown, type RouteReply } from "@caucus/server/internal/http";
+import { CLIENT_FAULT_HEADER } from "@caucus/node";
+import { type Problem, problemOfThrown, type RouteReply } from "@caucus/server/http";
 import { KnownRefusal, NO_TOKEN_IN_URL } from "./refusals.ts";
 
 export const TEXT_TYPE = "text/plain; charset=utf-8";

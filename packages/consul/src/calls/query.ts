@@ -3,7 +3,7 @@
  * that Consul would honour, and Caucus can't, is refused.
  */
 
-import { invalid, quote, type RouteRequest } from "@caucus/server/internal/http";
+import { invalid, quote, type RouteRequest } from "@caucus/server/http";
 import { durationMs } from "./duration.ts";
 import { refuseScopes } from "./refusals.ts";
 

@@ -1,7 +1,7 @@
 /** How the routes that only members answer (keys, sessions, transactions) read and write. */
 import type { ReadOptions, RequiredPermission, WriteOptions } from "@caucus/node";
-import { ELECTION_WAIT_MS, PAGE_BYTES, type ResponseMemory } from "@caucus/server/internal";
-import { leaderLabel, sendLong } from "@caucus/server/internal/http";
+import { ELECTION_WAIT_MS, PAGE_BYTES, type ResponseMemory } from "@caucus/server";
+import { leaderLabel, sendLong } from "@caucus/server/http";
 import { type ConsulCall, type ConsulContext, JSON_TYPE, setIndex } from "./routes.ts";
 
 export function readOptionsOf({ query, request }: ConsulCall): ReadOptions {

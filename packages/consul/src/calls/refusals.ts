@@ -1,5 +1,5 @@
 /** What Consul has and Caucus leaves out, and what to use in its place. */
-import { invalid } from "@caucus/server/internal/http";
+import { invalid } from "@caucus/server/http";
 
 export const NO_TOKEN_IN_URL =
   "a token in the URL is accepted only by a node with --consul-token-in-url; send it as X-Consul-Token";

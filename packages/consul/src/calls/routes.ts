@@ -1,7 +1,6 @@
 /** How a route of Consul's API is declared, and what its handler gets. */
 import type { NodeInspection, Right } from "@caucus/node";
-import type { Server } from "@caucus/server";
-import type { Waits } from "@caucus/server/internal";
+import type { Server, Waits } from "@caucus/server";
 import {
   type HttpRoute,
   hasCertificate,
@@ -10,7 +9,7 @@ import {
   type RouteReply,
   type RouteRequest,
   refuseBadEncoding,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from "fastify";
 import type { ConsulOptions } from "../options.ts";
 import { sendError } from "./errors.ts";

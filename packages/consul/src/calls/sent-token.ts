@@ -1,7 +1,7 @@
 import { unescape as unescapeQuery } from "node:querystring";
 import { isLoopback } from "@caucus/base";
-import { ANONYMOUS } from "@caucus/kv/internal";
-import { bearerOf, hasCertificate } from "@caucus/server/internal/http";
+import { ANONYMOUS } from "@caucus/kv";
+import { bearerOf, hasCertificate } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import type { ConsulOptions } from "../options.ts";
 

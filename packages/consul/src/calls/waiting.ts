@@ -1,7 +1,7 @@
 /** What blocking queries on the registry and on keys have in common. */
 
 import type { ReadOptions } from "@caucus/node";
-import { ELECTION_WAIT_MS } from "@caucus/server/internal";
+import { ELECTION_WAIT_MS } from "@caucus/server";
 import { sightOf } from "./acl-checks.ts";
 import { WAIT_MS_MAX } from "./query.ts";
 import { readOptionsOf } from "./reading.ts";

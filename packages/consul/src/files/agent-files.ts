@@ -4,14 +4,16 @@
  */
 import { CaucusError } from "@caucus/base";
 import {
+  type AttachedCheck,
   type Check,
+  checksProblem,
   newCheck,
   newRegistration,
+  nodeChecksMax,
   type Registration,
   registrationProblem,
 } from "@caucus/registry";
-import { type AttachedCheck, checksProblem, nodeChecksMax } from "@caucus/registry/internal";
-import { quote } from "@caucus/server/internal/http";
+import { quote } from "@caucus/server/http";
 import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../parse-hcl.ts";
 import { differencesOfFiles, msIn, type OwnSettings, valueAt } from "./agent-settings.ts";
 import { type HeldCheck, withUniqueIds } from "./check-ids.ts";

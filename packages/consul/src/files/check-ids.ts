@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Check } from "@caucus/registry";
-import { quote } from "@caucus/server/internal/http";
+import { quote } from "@caucus/server/http";
 
 export interface HeldCheck {
   readonly file: string;

@@ -1,6 +1,6 @@
 /** Turns a filter into a function. Its fields are checked first, so a mistake shows even in an empty list. */
 import { assertNever } from "@caucus/base";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 import { type Expression, parseFilter, type Quantified, type Test } from "./parse-filter.ts";
 
 /** An example of a value. A list has one element, and a map has the one key `*`. */

@@ -1,5 +1,5 @@
 /** The syntax of Consul's filters, such as `Service.Meta.ver == "1" and not (v1 in Service.Tags)`. */
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 
 const LENGTH_MAX = 4_096;
 const DEPTH_MAX = 32;

@@ -1,8 +1,7 @@
 /** H152: how a blocking query on keys learns whether its answer has changed since its index. */
 
 import { latin1 } from "@caucus/base";
-import { waitForChange } from "@caucus/server";
-import { hasChanged, PagedList } from "@caucus/server/internal";
+import { hasChanged, PagedList, waitForChange } from "@caucus/server";
 import type { ConsulCall } from "../calls/routes.ts";
 import { BEYOND_WAIT_MS, waitAsAsked } from "../calls/waiting.ts";
 import { NEWEST_REVISION } from "./list-formats.ts";

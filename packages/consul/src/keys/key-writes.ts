@@ -1,15 +1,13 @@
 /** `PUT` and `DELETE` of `/v1/kv`. Only a put with flags or a session needs Consul's own command. */
-import { assert } from "@caucus/base";
-import { parseU64 } from "@caucus/base/internal";
+import { assert, parseU64 } from "@caucus/base";
 import {
   type ConsulOperation,
   type ConsulTxnResult,
   hasOnly,
   type RestrictedTxn,
-} from "@caucus/kv/internal";
-import { compareBytes, deleteKeys, type KeyCondition, onKeys, putKey } from "@caucus/node";
-import { may } from "@caucus/node/internal";
-import { invalid, keyBytes, oldKeyBytes, quote, rangeOf } from "@caucus/server/internal/http";
+} from "@caucus/kv";
+import { compareBytes, deleteKeys, type KeyCondition, may, onKeys, putKey } from "@caucus/node";
+import { invalid, keyBytes, oldKeyBytes, quote, rangeOf } from "@caucus/server/http";
 import type { Query } from "../calls/query.ts";
 import { writeOptionsOf } from "../calls/reading.ts";
 import { KnownRefusal } from "../calls/refusals.ts";

@@ -1,13 +1,7 @@
 /** `/v1/kv`: the same keys as `/api/kv`. An index is a revision. An agent passes these requests on. */
 import { onKeys } from "@caucus/kv";
 import { keyAfter, type ReadOptions, VALUE_BYTES_MAX } from "@caucus/node";
-import {
-  ON_KEY,
-  oldKeyBytes,
-  rangeOf,
-  SMALL_RESPONSE_BYTES,
-  sendLong,
-} from "@caucus/server/internal/http";
+import { ON_KEY, oldKeyBytes, rangeOf, SMALL_RESPONSE_BYTES, sendLong } from "@caucus/server/http";
 import { OF_BLOCKING } from "../calls/query.ts";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import {

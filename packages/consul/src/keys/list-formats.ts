@@ -1,6 +1,6 @@
 /** The pages of a list as Consul shows them. Reader threads load this module. */
 import { type KeyEntry, prefixEnd } from "@caucus/kv";
-import type { PageFormat } from "@caucus/node/internal";
+import type { PageFormat } from "@caucus/node";
 import { arrayOf, bufferOf } from "./entries.ts";
 
 /** Reading through a smaller folder costs less than another page. */

@@ -1,6 +1,6 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import { onKeys } from "@caucus/kv";
-import { type Built, PagedList, type ResponsePlan } from "@caucus/server/internal";
+import { type Built, PagedList, type ResponsePlan } from "@caucus/server";
 import type { ConsulCall } from "../calls/routes.ts";
 import { CONSUL_PAGE, type ListPage, type ListStyle, SKIPPED_KEYS_MIN } from "./list-formats.ts";
 import type { ReadableKeys } from "./readable-keys.ts";

@@ -1,7 +1,12 @@
 /** H187: a token of Consul lists and waits for those keys of a prefix that it may read. */
-import { commonPart, covers, partsWithin } from "@caucus/kv/internal";
-import { compareBytes, type KeyRange, type KeyValues, keyAfter } from "@caucus/node";
-import type { PartialWatch } from "@caucus/node/internal";
+import { commonPart, covers, partsWithin } from "@caucus/kv";
+import {
+  compareBytes,
+  type KeyRange,
+  type KeyValues,
+  keyAfter,
+  type PartialWatch,
+} from "@caucus/node";
 import { aclOf } from "../calls/acl-checks.ts";
 import type { ConsulCall } from "../calls/routes.ts";
 

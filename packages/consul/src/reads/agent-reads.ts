@@ -1,28 +1,27 @@
 /** `GET /v1/agent/…`: the instances of the node that is asked, with the latest results of their checks. */
 import { hash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
-import { aclAllows } from "@caucus/kv/internal";
+import { aclAllows } from "@caucus/kv";
 import {
   foldCase,
   type Instance,
   indexOfTopic,
+  isOwnApi,
   type Registry,
   type RegistryNode,
   worstOf,
 } from "@caucus/registry";
-import { isOwnApi } from "@caucus/registry/internal";
-import {
-  invalid,
-  OF_REGISTRY,
-  prefers,
-  quote,
-  registryOf,
-  userOf,
-} from "@caucus/server/internal/http";
+import { invalid, OF_REGISTRY, prefers, quote, registryOf, userOf } from "@caucus/server/http";
 import { onNode, requireAcl } from "../calls/acl-checks.ts";
 import { TEXT_TYPE } from "../calls/errors.ts";
-import type { ConsulConfig, ConsulContext } from "../calls/routes.ts";
-import { type ConsulCall, type ConsulRoutes, JSON_TYPE, setFiltered } from "../calls/routes.ts";
+import {
+  type ConsulCall,
+  type ConsulConfig,
+  type ConsulContext,
+  type ConsulRoutes,
+  JSON_TYPE,
+  setFiltered,
+} from "../calls/routes.ts";
 import { BEYOND_WAIT_MS } from "../calls/waiting.ts";
 import { compileFilter, type Shape } from "../filter/compile-filter.ts";
 import {

@@ -1,8 +1,7 @@
 /** `GET /v1/catalog/…`: what is registered, whatever its health. */
 
-import type { ServiceEntry } from "@caucus/registry";
-import { listedService } from "@caucus/registry/internal";
-import { OF_REGISTRY } from "@caucus/server/internal/http";
+import { listedService, type ServiceEntry } from "@caucus/registry";
+import { OF_REGISTRY } from "@caucus/server/http";
 import type { ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import {
   FLAT_SHAPE,

@@ -1,16 +1,10 @@
 /** The nodes themselves: `agent/self`, `agent/members` and `status/…`. */
 import { arch, platform, totalmem } from "node:os";
 import { parseAddress } from "@caucus/base";
-import { aclAllows, spellingOf } from "@caucus/kv/internal";
+import { aclAllows, spellingOf } from "@caucus/kv";
 import { type GossipedNode, type NodeStatus, toHave } from "@caucus/node";
 import { foldCase } from "@caucus/registry";
-import {
-  knownNodes,
-  OF_REGISTRY,
-  raftStatus,
-  registryOf,
-  userOf,
-} from "@caucus/server/internal/http";
+import { knownNodes, OF_REGISTRY, raftStatus, registryOf, userOf } from "@caucus/server/http";
 import { onNode, requireAcl, spelledNode } from "../calls/acl-checks.ts";
 import {
   type ConsulConfig,

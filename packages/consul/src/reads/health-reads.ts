@@ -1,7 +1,7 @@
 /** `GET /v1/health/…`: instances with their checks, as far as those are committed. */
 import { compareTexts } from "@caucus/base";
 import type { Instance, RegistryNode } from "@caucus/registry";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 import type { ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import {
   CHECK_SHAPE,

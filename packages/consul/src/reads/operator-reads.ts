@@ -1,10 +1,9 @@
 /** What operators read: a snapshot, the members of Raft and their health. An agent passes these on to a member. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { GossipedNode, NodeStatus } from "@caucus/node";
-import { asConsulArchive } from "@caucus/node/internal";
-import { openBackup } from "@caucus/server/internal";
-import { raftStatus, sendBackup } from "@caucus/server/internal/http";
+import { asConsulArchive, type GossipedNode, type NodeStatus } from "@caucus/node";
+import { openBackup } from "@caucus/server";
+import { raftStatus, sendBackup } from "@caucus/server/http";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import type { ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { namedMembers } from "./cluster-reads.ts";

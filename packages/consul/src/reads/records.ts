@@ -3,7 +3,7 @@
  * record's `modifyIndex` is shown, so that an index means the same answer on every node.
  */
 import { createHash } from "node:crypto";
-import { spellingOf } from "@caucus/kv/internal";
+import { spellingOf } from "@caucus/kv";
 import type { Check, Instance, RegistryNode, ServiceEntry } from "@caucus/registry";
 import type { Shape } from "../filter/compile-filter.ts";
 

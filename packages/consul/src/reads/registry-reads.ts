@@ -1,22 +1,26 @@
 /** How a read of the catalog or of health is answered: rights, waiting, headers and the shared body. */
 
 import { CaucusError } from "@caucus/base";
-import { type AclRights, aclAllows, spellingOf } from "@caucus/kv/internal";
+import { type AclRights, aclAllows, spellingOf } from "@caucus/kv";
 import {
   type Catalog,
+  entriesOfName,
   foldCase,
   indexOfTopic,
+  isImplicit,
+  isOwnApi,
   type RegistryNode,
+  registeredName,
   type ServiceEntry,
   type Topic,
 } from "@caucus/registry";
-import { entriesOfName, isImplicit, isOwnApi, registeredName } from "@caucus/registry/internal";
-import { ELECTION_WAIT_MS } from "@caucus/server/internal";
-import { invalid, OF_REGISTRY, registryOf, sendLong, userOf } from "@caucus/server/internal/http";
+import { ELECTION_WAIT_MS } from "@caucus/server";
+import { invalid, OF_REGISTRY, registryOf, sendLong, userOf } from "@caucus/server/http";
 import { OF_BLOCKING, type Query } from "../calls/query.ts";
-import type { ConsulConfig, ConsulContext } from "../calls/routes.ts";
 import {
   type ConsulCall,
+  type ConsulConfig,
+  type ConsulContext,
   type ConsulRoutes,
   JSON_TYPE,
   setFiltered,

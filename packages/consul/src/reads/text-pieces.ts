@@ -1,6 +1,6 @@
 import type { TimeSlices } from "@caucus/node";
-import type { ResponseMemory } from "@caucus/server/internal";
-import { invalid } from "@caucus/server/internal/http";
+import type { ResponseMemory } from "@caucus/server";
+import { invalid } from "@caucus/server/http";
 
 const PIECE_LENGTH = 64 * 1_024;
 const BODY_BYTES_MAX = 128 * 1_024 * 1_024;

@@ -1,10 +1,9 @@
 /** A session as clients give it, and as they are shown it. */
 import { randomUUID } from "node:crypto";
-import { LEASE_TTL_MAX_MS } from "@caucus/kv";
-import { type ConsulSession, NODE_ALIVE_CHECK } from "@caucus/kv/internal";
-import type { ListedConsulSession } from "@caucus/node/internal";
+import { type ConsulSession, LEASE_TTL_MAX_MS, NODE_ALIVE_CHECK } from "@caucus/kv";
+import type { ListedConsulSession } from "@caucus/node";
 import { foldCase } from "@caucus/registry";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 import { spelledNode } from "../calls/acl-checks.ts";
 import { durationMs, durationNs } from "../calls/duration.ts";
 import { KnownRefusal, refuseScopes } from "../calls/refusals.ts";

@@ -1,14 +1,22 @@
 /** `session/info`, `list` and `node`. All sessions have one index. An agent passes these requests on. */
-import type { ReadOptions, RequiredPermission } from "@caucus/node";
-import { type ConsulSessionListing, may } from "@caucus/node/internal";
+import {
+  type ConsulSessionListing,
+  may,
+  type ReadOptions,
+  type RequiredPermission,
+} from "@caucus/node";
 import { foldCase } from "@caucus/registry";
-import { ELECTION_WAIT_MS } from "@caucus/server/internal";
-import { invalid, PLAIN } from "@caucus/server/internal/http";
+import { ELECTION_WAIT_MS } from "@caucus/server";
+import { invalid, PLAIN } from "@caucus/server/http";
 import { aclOf } from "../calls/acl-checks.ts";
 import { OF_BLOCKING } from "../calls/query.ts";
 import { readOptionsOf, sendPages, tellIndex } from "../calls/reading.ts";
-import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
-import { setFiltered } from "../calls/routes.ts";
+import {
+  type ConsulCall,
+  type ConsulContext,
+  type ConsulRoutes,
+  setFiltered,
+} from "../calls/routes.ts";
 import { waitAsAsked, whileLed } from "../calls/waiting.ts";
 import { sessionBody } from "./session-bodies.ts";
 import { idIn, NO_SESSION } from "./session-writes.ts";

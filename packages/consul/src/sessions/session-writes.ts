@@ -1,11 +1,9 @@
 /** Creates, renews and destroys sessions. An agent passes these requests on. */
 import { CaucusError } from "@caucus/base";
-import { TO_HAVE_LEASES } from "@caucus/kv";
-import { isSessionId, leaseOfSession, subjectsOfLease } from "@caucus/kv/internal";
-import { may } from "@caucus/node/internal";
-import { hasRaft } from "@caucus/server";
-import { ELECTION_WAIT_MS } from "@caucus/server/internal";
-import { invalid, PLAIN, quote, registryOf } from "@caucus/server/internal/http";
+import { isSessionId, leaseOfSession, subjectsOfLease, TO_HAVE_LEASES } from "@caucus/kv";
+import { may } from "@caucus/node";
+import { ELECTION_WAIT_MS, hasRaft } from "@caucus/server";
+import { invalid, PLAIN, quote, registryOf } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import { aclOf } from "../calls/acl-checks.ts";
 import { writeOptionsOf } from "../calls/reading.ts";

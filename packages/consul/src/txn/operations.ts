@@ -1,15 +1,9 @@
 /** Reads the body of `PUT /v1/txn`. */
 
-import { parseU64 } from "@caucus/base/internal";
-import { CONSUL_LIMITS, CONSUL_VERBS, type ConsulOperation } from "@caucus/kv/internal";
+import { parseU64 } from "@caucus/base";
+import { CONSUL_LIMITS, CONSUL_VERBS, type ConsulOperation } from "@caucus/kv";
 import { COMMAND_BYTES_MAX, OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "@caucus/node";
-import {
-  encodedValueBytes,
-  invalid,
-  nameType,
-  quote,
-  textBytes,
-} from "@caucus/server/internal/http";
+import { encodedValueBytes, invalid, nameType, quote, textBytes } from "@caucus/server/http";
 import { KnownRefusal, refuseScopes } from "../calls/refusals.ts";
 import { Fields } from "../writes/fields.ts";
 

@@ -1,6 +1,5 @@
 /** K144: what the rules of a token of Consul make of a transaction, before any key is read. */
 import { CaucusError } from "@caucus/base";
-import { requiredPermissions, STATE_LEVEL } from "@caucus/kv";
 import {
   type ConsulOperation,
   covers,
@@ -8,9 +7,10 @@ import {
   onlyReads,
   partsWithin,
   type RestrictedTxn,
-} from "@caucus/kv/internal";
-import { onKeys } from "@caucus/node";
-import { may } from "@caucus/node/internal";
+  requiredPermissions,
+  STATE_LEVEL,
+} from "@caucus/kv";
+import { may, onKeys } from "@caucus/node";
 import { aclOf } from "../calls/acl-checks.ts";
 import { readOptionsOf } from "../calls/reading.ts";
 import type { ConsulCall, ConsulContext } from "../calls/routes.ts";

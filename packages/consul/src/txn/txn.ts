@@ -6,10 +6,9 @@ import {
   type ConsulOutcome,
   onlyReads,
   type RestrictedTxn,
-} from "@caucus/kv/internal";
-import { COMMAND_BYTES_MAX, type KeyEntry, onKeys } from "@caucus/node";
-import { may } from "@caucus/node/internal";
-import { PLAIN, readJsonBody } from "@caucus/server/internal/http";
+} from "@caucus/kv";
+import { COMMAND_BYTES_MAX, type KeyEntry, may, onKeys } from "@caucus/node";
+import { PLAIN, readJsonBody } from "@caucus/server/http";
 import { aclOf } from "../calls/acl-checks.ts";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import {

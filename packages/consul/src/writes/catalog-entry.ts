@@ -7,7 +7,7 @@ import {
   type Registration,
   registrationProblem,
 } from "@caucus/registry";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 import { durationNs, durationText } from "../calls/duration.ts";
 import type { ConsulCall } from "../calls/routes.ts";
 import {

@@ -1,8 +1,8 @@
 /** `PUT /v1/catalog/…`: any node by its name, mostly one that runs no Caucus. Nobody runs these checks. */
 import { CaucusError } from "@caucus/base";
-import { spellingOf } from "@caucus/kv/internal";
+import { spellingOf } from "@caucus/kv";
 import { type Catalog, type Check, foldCase } from "@caucus/registry";
-import { invalid, OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import { invalid, OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/http";
 import { aclLacks, onNode, requireAcl, seesNode } from "../calls/acl-checks.ts";
 import type { ConsulCall, ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { writesOf } from "./agent-writes.ts";

@@ -3,12 +3,13 @@
 import {
   type Check,
   type CheckStatus,
+  INTERVAL_MS_MIN,
   newCheck,
   newRegistration,
   type Registration,
+  TIME_MS_MAX,
 } from "@caucus/registry";
-import { INTERVAL_MS_MIN, TIME_MS_MAX } from "@caucus/registry/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 import { NO_CONNECT, NO_SCOPES } from "../calls/refusals.ts";
 import { NODE_MAINTENANCE, PRESENCE_CHECK, SERVICE_MAINTENANCE } from "../reads/records.ts";
 import { Fields, textsOf } from "./fields.ts";

@@ -1,6 +1,6 @@
 /** Reads an object as Consul does: names ignore case and underscores, and null is like nothing. */
 import type { Pairs } from "@caucus/registry";
-import { invalid, nameType, quote } from "@caucus/server/internal/http";
+import { invalid, nameType, quote } from "@caucus/server/http";
 import { durationMs } from "../calls/duration.ts";
 
 /** Is told the names of the fields that have no effect. */

@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { access } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "@caucus/base";
-import { withoutOwnVariables } from "@caucus/cli-base/internal";
-import { SHELL, signalJob, spawnWatched } from "@caucus/cli-base/internal/process";
+import { withoutOwnVariables } from "@caucus/cli-base";
+import { SHELL, signalJob, spawnWatched } from "@caucus/cli-base/process";
 import type { BackupCommand } from "../options/backup-schema.ts";
 
 /** So much of the end of the command's output is logged. */

@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, type Logger } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
-import { systemCode } from "@caucus/cli-base/internal";
+import { systemCode } from "@caucus/cli-base";
 import {
   type BackupManifest,
   type BackupStatus,
@@ -13,9 +13,10 @@ import {
   type RunningNode,
   readBackup,
   readManifest,
+  readOrigins,
   STATE_LEVEL,
+  saveBackup,
 } from "@caucus/node";
-import { readOrigins, saveBackup } from "@caucus/node/internal";
 import type { BackupCommand, BackupSettings } from "../options/backup-schema.ts";
 import { runBackupCommand } from "./backup-command.ts";
 import {

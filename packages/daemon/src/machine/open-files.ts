@@ -3,7 +3,7 @@
  * RocksDB keeps all table files open, and a node stops if it can't open another one.
  */
 
-import { ExitError } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base";
 import type { TableFilesLimit } from "@caucus/node";
 
 /** Tells the user how to raise the limit. */

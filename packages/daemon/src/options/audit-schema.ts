@@ -1,10 +1,5 @@
 import { resolve } from "node:path";
-import {
-  type AnySchema,
-  type FlagsOf,
-  flagsOfTable,
-  valuesOfTable,
-} from "@caucus/cli-base/internal";
+import { type AnySchema, type FlagsOf, flagsOfTable, valuesOfTable } from "@caucus/cli-base";
 import type { AuditOptions } from "@caucus/security";
 import { AUDIT_LEVELS, AUDIT_OPTIONS } from "@caucus/security/defaults";
 

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { type AnySchema, declared, type FlagsOf } from "@caucus/cli-base/internal";
+import { type AnySchema, declared, type FlagsOf } from "@caucus/cli-base";
 
 export interface BackupCommand {
   readonly script: string;

@@ -1,5 +1,5 @@
 /** The options that exist only so that the scripts and files of the five original systems keep working. */
-import type { AnySchema } from "@caucus/cli-base/internal";
+import type { AnySchema } from "@caucus/cli-base";
 import { SERVICE_TYPES } from "@caucus/node/defaults";
 
 export const COMPATIBILITY_ABOUT =

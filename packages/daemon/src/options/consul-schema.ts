@@ -1,10 +1,6 @@
 import { CaucusError } from "@caucus/base";
-import { type AnySchema, declared, type FlagsOf, optionName } from "@caucus/cli-base/internal";
-import {
-  CONSUL_DEFAULTS,
-  type ConsulOptions,
-  consulProblem,
-} from "@caucus/consul/internal/options";
+import { type AnySchema, declared, type FlagsOf, optionName } from "@caucus/cli-base";
+import { CONSUL_DEFAULTS, type ConsulOptions, consulProblem } from "@caucus/consul/options";
 
 export const CONSUL_SCHEMA = {
   datacenter: {

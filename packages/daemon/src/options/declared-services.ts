@@ -1,6 +1,6 @@
 /** `[[services]]` in the configuration file: instances that the node registers itself. */
 import { CaucusError } from "@caucus/base";
-import type { TableKeys, TableListOption } from "@caucus/cli-base/internal";
+import type { TableKeys, TableListOption } from "@caucus/cli-base";
 import type { Registration } from "@caucus/registry";
 import { type GivenInstance, registrationOf } from "@caucus/registry/given-instance";
 

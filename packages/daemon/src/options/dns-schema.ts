@@ -5,7 +5,7 @@ import {
   flagsOfTable,
   valuesOfTable,
   withRules,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import type { DnsOptions } from "@caucus/dns";
 import { DNS_DOMAIN, DNS_OPTIONS, isDomain } from "@caucus/dns/defaults";
 

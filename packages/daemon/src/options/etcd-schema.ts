@@ -8,7 +8,7 @@ import {
   flagsOfTable,
   valuesOfTable,
   withRules,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import type { EtcdOptions } from "@caucus/etcd";
 import {
   AUTH_TOKEN_TTL_MS,

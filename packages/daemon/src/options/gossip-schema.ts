@@ -1,4 +1,4 @@
-import { type AnySchema, declared, flagsOfTable, withRules } from "@caucus/cli-base/internal";
+import { type AnySchema, declared, flagsOfTable, withRules } from "@caucus/cli-base";
 import { GOSSIP_CLUSTER, GOSSIP_OPTIONS } from "@caucus/node/defaults";
 
 export const GOSSIP_SCHEMA = {

@@ -1,4 +1,4 @@
-import { type AnySchema, type FlagsOf, flagsOfTable } from "@caucus/cli-base/internal";
+import { type AnySchema, type FlagsOf, flagsOfTable } from "@caucus/cli-base";
 import { DIALECTS, HTTP_OPTIONS } from "@caucus/http/defaults";
 
 const MINUTE_MS = 60_000;

@@ -1,9 +1,4 @@
-import {
-  type AnySchema,
-  type FlagsOf,
-  flagsOfTable,
-  valuesOfTable,
-} from "@caucus/cli-base/internal";
+import { type AnySchema, type FlagsOf, flagsOfTable, valuesOfTable } from "@caucus/cli-base";
 import type { JwtOptions } from "@caucus/security";
 import {
   JWT_ALGORITHMS,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { isAbsolute } from "node:path";
 import { test } from "node:test";
 import { numberOption } from "@caucus/base";
-import { optionName, parseOptions } from "@caucus/cli-base/internal";
+import { optionName, parseOptions } from "@caucus/cli-base";
 import { DNS_OPTIONS } from "@caucus/dns/defaults";
 import { ETCD_OPTIONS } from "@caucus/etcd/defaults";
 import { HTTP_OPTIONS } from "@caucus/http/defaults";

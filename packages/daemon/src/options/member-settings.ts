@@ -1,7 +1,7 @@
 /** Turns the flags of `caucus node` into the settings of a node. */
 import { resolve } from "node:path";
 import { CaucusError, parseAddress } from "@caucus/base";
-import { valuesOfTable } from "@caucus/cli-base/internal";
+import { valuesOfTable } from "@caucus/cli-base";
 import { HTTP_OPTIONS } from "@caucus/http/defaults";
 import type { GossipOptions } from "@caucus/node";
 import {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
 import v8 from "node:v8";
-import { FULL_MEMORY_MB, MEMORY_MB_MIN, memorySizes } from "@caucus/base/internal";
+import { FULL_MEMORY_MB, MEMORY_MB_MIN, memorySizes } from "@caucus/base";
 import { planMemory } from "./memory-plan.ts";
 
 const MIB = 1_024 * 1_024;

@@ -1,15 +1,16 @@
 import fs from "node:fs";
 import { totalmem } from "node:os";
 import v8 from "node:v8";
-import { CaucusError, decodeText } from "@caucus/base";
 import {
+  CaucusError,
+  decodeText,
   extraCacheBytes,
   FULL_MEMORY_MB,
   MEMORY_MB_MIN,
   type MemorySizes,
   memorySizes,
-} from "@caucus/base/internal";
-import type { Sources } from "@caucus/cli-base/internal";
+} from "@caucus/base";
+import type { Sources } from "@caucus/cli-base";
 import type { NodeFlags } from "./node-schema.ts";
 
 interface MemoryPlan {

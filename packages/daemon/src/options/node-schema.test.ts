@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type AnySchema, parseOptions } from "@caucus/cli-base/internal";
+import { type AnySchema, parseOptions } from "@caucus/cli-base";
 import { checkNodeOptions, NODE_GROUPS, NODE_SCHEMA } from "./node-schema.ts";
 
 function problemOf(line: string): string | undefined {

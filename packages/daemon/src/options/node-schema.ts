@@ -1,7 +1,6 @@
 /** The options of `caucus node` in groups, as `--help` and the documentation show them. */
 
-import { CaucusError, LOG_LEVELS } from "@caucus/base";
-import { FULL_MEMORY_MB, MEMORY_MB_MIN } from "@caucus/base/internal";
+import { CaucusError, FULL_MEMORY_MB, LOG_LEVELS, MEMORY_MB_MIN } from "@caucus/base";
 import {
   type AnySchema,
   checkRules,
@@ -14,7 +13,7 @@ import {
   optionName,
   schemaOfGroups,
   setOptions,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import {
   AUTOPILOT_OPTIONS,
   NODE_OPTIONS,

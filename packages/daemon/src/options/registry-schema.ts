@@ -1,4 +1,4 @@
-import { type AnySchema, declared, type FlagsOf } from "@caucus/cli-base/internal";
+import { type AnySchema, declared, type FlagsOf } from "@caucus/cli-base";
 import type { RegistryOptions } from "@caucus/registry";
 import type { ConsulFlags } from "./consul-schema.ts";
 import { declaredServices, SERVICES_OPTION } from "./declared-services.ts";

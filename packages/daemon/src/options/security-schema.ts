@@ -1,4 +1,4 @@
-import { type AnySchema, type FlagsOf, SECRET_SCHEMA } from "@caucus/cli-base/internal";
+import { type AnySchema, type FlagsOf, SECRET_SCHEMA } from "@caucus/cli-base";
 
 export const SECURITY_SCHEMA = {
   ...SECRET_SCHEMA,

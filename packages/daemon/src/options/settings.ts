@@ -1,5 +1,5 @@
 import type { Logger } from "@caucus/base";
-import type { ExitError } from "@caucus/cli-base/internal";
+import type { ExitError } from "@caucus/cli-base";
 import type { EtcdOptions } from "@caucus/etcd";
 import type { HttpServerOptions } from "@caucus/http";
 import type { HttpLimits } from "@caucus/http/defaults";

@@ -1,7 +1,7 @@
 /** An image sets CAUCUS_DATA_DIR, which would keep the data off the volume that a file names. */
 import { resolve } from "node:path";
-import { describeSource, ExitError, type Sources } from "@caucus/cli-base/internal";
-import { readConfigLayer, readConfigText } from "@caucus/cli-base/internal/config-file";
+import { describeSource, ExitError, type Sources } from "@caucus/cli-base";
+import { readConfigLayer, readConfigText } from "@caucus/cli-base/config-file";
 import { isDataDirectory } from "@caucus/node";
 import { NODE_SCHEMA, type NodeFlags } from "./node-schema.ts";
 

@@ -4,15 +4,16 @@ import { type DescMessage, toJson } from "@bufbuild/protobuf";
 import type { CaucusError } from "@caucus/base";
 import type { Caller } from "@caucus/node";
 import { identityOf } from "@caucus/security";
-import { Call, type Server } from "@caucus/server";
 import {
   type Applicant,
+  Call,
   type ClientCounts,
   type Entrance,
   EXPIRING,
   RequestContext,
+  type Server,
   STOPPING,
-} from "@caucus/server/internal";
+} from "@caucus/server";
 import type { EtcdConfig } from "../options.ts";
 import { CallCounts } from "./call-counts.ts";
 import { type Encoded, type Exchange, SMALL_BYTES, sizeOf } from "./exchange.ts";

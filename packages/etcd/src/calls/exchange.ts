@@ -1,5 +1,5 @@
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
-import type { LongResponse, RequestContext, Transport } from "@caucus/server/internal";
+import type { LongResponse, RequestContext, Transport } from "@caucus/server";
 import type { Status } from "./status.ts";
 
 /** Smaller messages are not counted in the budgets: the number of calls bounds their total. */

@@ -1,6 +1,6 @@
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import type { MemberApi, NodeStatus } from "@caucus/node";
-import type { LeaderContact } from "@caucus/server/internal";
+import type { LeaderContact } from "@caucus/server";
 import { type ResponseHeaderSchema, WatchResponseSchema } from "../generated/rpc_pb.ts";
 
 /** How old the ids in the header of an answer may be. */

@@ -11,8 +11,7 @@ import {
 } from "@bufbuild/protobuf";
 import { CaucusError } from "@caucus/base";
 import type { Caller, WriteOptions } from "@caucus/node";
-import type { Server } from "@caucus/server";
-import type { RequestContext, Route, RouteKind } from "@caucus/server/internal";
+import type { RequestContext, Route, RouteKind, Server } from "@caucus/server";
 import type { Encoded, Exchange } from "./exchange.ts";
 
 /** How long a stream that is beyond a limit waits before it tries again. */

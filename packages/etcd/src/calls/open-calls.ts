@@ -1,10 +1,10 @@
-import type { Server } from "@caucus/server";
 import {
   CallSlots,
   ClientCounts,
   type Connections,
   type RequestContext,
-} from "@caucus/server/internal";
+  type Server,
+} from "@caucus/server";
 import type { Exchange } from "./exchange.ts";
 import { Status } from "./status.ts";
 

@@ -1,6 +1,5 @@
 /** E13: the series of etcd's gRPC server. As there, calls through the gateway count too. */
-import type { Server } from "@caucus/server";
-import type { Sample } from "@caucus/server/internal";
+import type { Sample, Server } from "@caucus/server";
 import type { CallCounts } from "../calls/call-counts.ts";
 import type { Method } from "../calls/method.ts";
 import { CODES, goName } from "../calls/status.ts";

@@ -1,8 +1,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { CaucusError } from "@caucus/base";
-import { readClientAddress } from "@caucus/kv/internal";
-import type { NodeStatus } from "@caucus/node";
-import { memberForLabel } from "@caucus/node/internal";
+import { readClientAddress } from "@caucus/kv";
+import { memberForLabel, type NodeStatus } from "@caucus/node";
 import { shortId } from "../calls/member-view.ts";
 import { type Method, plain, unary, write } from "../calls/method.ts";
 import { etcdError } from "../calls/status.ts";

@@ -9,8 +9,7 @@ import {
   rangeOf,
   toLock,
 } from "@caucus/kv";
-import { type Caller, deleteKeys, onKeys, type RevisionMessage } from "@caucus/node";
-import { may } from "@caucus/node/internal";
+import { type Caller, deleteKeys, may, onKeys, type RevisionMessage } from "@caucus/node";
 import type { Header } from "../calls/member-view.ts";
 import {
   answerStream,

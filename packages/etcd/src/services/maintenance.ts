@@ -3,9 +3,8 @@
 import { createHash } from "node:crypto";
 import { freemem } from "node:os";
 import type { StateReader } from "@caucus/kv";
-import { HASH_HISTORY, Readers } from "@caucus/node/internal";
-import type { Access } from "@caucus/server";
-import { openBackup } from "@caucus/server/internal";
+import { HASH_HISTORY, Readers } from "@caucus/node";
+import { type Access, openBackup } from "@caucus/server";
 import { type Header, shortId } from "../calls/member-view.ts";
 import { answerStream, type CallContext, type Method, plain, unary } from "../calls/method.ts";
 import { etcdError, Status } from "../calls/status.ts";

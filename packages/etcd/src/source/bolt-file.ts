@@ -6,8 +6,7 @@
 import { createHash } from "node:crypto";
 import { readSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
-import { DecodeError } from "@caucus/base";
-import { isOfBolt, otherThanBinary } from "@caucus/base/internal";
+import { DecodeError, isOfBolt, otherThanBinary } from "@caucus/base";
 
 export const MAGIC = 0xed0c_daed;
 export const VERSION = 2;

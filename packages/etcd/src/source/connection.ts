@@ -20,7 +20,7 @@ import {
   STATUS_CODES,
   statusIn,
   unaryCall,
-} from "@caucus/grpc/internal";
+} from "@caucus/grpc";
 
 export interface ConnectionOptions {
   /** `http://host:port` or `https://host:port`. */

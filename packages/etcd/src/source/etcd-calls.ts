@@ -7,7 +7,7 @@ import type {
   MessageShape,
 } from "@bufbuild/protobuf";
 import { CaucusError, printable } from "@caucus/base";
-import { CallError } from "@caucus/grpc/internal";
+import { CallError } from "@caucus/grpc";
 import { CODES } from "../calls/status.ts";
 import { Auth } from "../generated/rpc_pb.ts";
 import { Connection, type ConnectionOptions } from "./connection.ts";

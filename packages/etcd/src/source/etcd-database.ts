@@ -3,7 +3,7 @@
 import type { FileHandle } from "node:fs/promises";
 import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { DecodeError, latin1, printable } from "@caucus/base";
-import type { KeyChange, ReplayedSource } from "@caucus/node/internal";
+import type { KeyChange, ReplayedSource } from "@caucus/node";
 import { StoredLeaseSchema, StoredRoleSchema, StoredUserSchema } from "../generated/database_pb.ts";
 import { KeyValueSchema } from "../generated/mvcc_pb.ts";
 import { AlarmMemberSchema } from "../generated/rpc_pb.ts";

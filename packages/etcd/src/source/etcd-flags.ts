@@ -1,6 +1,5 @@
 /** The flags by which a running etcd refuses clients or compacts, as far as its `/debug/vars` shows them. */
-import type { RetentionPolicy } from "@caucus/kv";
-import { ETCD_RETENTION } from "@caucus/kv/internal";
+import { ETCD_RETENTION, type RetentionPolicy } from "@caucus/kv";
 
 const NAMES = [
   "listen-client-urls",

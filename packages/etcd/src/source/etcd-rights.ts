@@ -3,15 +3,16 @@ import { randomBytes } from "node:crypto";
 import { printable } from "@caucus/base";
 import {
   type AuthRecord,
+  ETCD_USERS,
   type KeyGrant,
   type Right,
+  type StoredPassword,
   USER_PREFIXES,
   VERBS,
   validateCommand,
 } from "@caucus/kv";
-import { ETCD_USERS, type StoredPassword } from "@caucus/kv/internal";
-import type { SourceRights } from "@caucus/node/internal";
-import { bcryptProblem } from "@caucus/security/internal";
+import type { SourceRights } from "@caucus/node";
+import { bcryptProblem } from "@caucus/security";
 import { ourRoleName, ROOT } from "../services/auth/names.ts";
 import { type EtcdPermission, grantOf } from "../services/auth/permissions.ts";
 import { emptyRole } from "../services/auth/roles.ts";
@@ -38,7 +39,7 @@ export interface EtcdGuard {
   readonly hasAuth: boolean;
   /** `unnamed`: it demands them, but takes no user from them. A file does not tell. */
   readonly certificates: "none" | "required" | "unnamed" | "unknown";
-  /** @internal Undefined for a file. */
+  /** Undefined for a file. */
   readonly listeners?:
     | {
         readonly hasTls: boolean;
@@ -62,9 +63,9 @@ export interface EtcdRights extends SourceRights, EtcdGuard {
   readonly users: readonly string[];
   /** A role that may use all leases. Undefined if there are no users. */
   readonly leasesRole: string | undefined;
-  /** @internal The role for clients without a credential, if etcd may have served those over TLS. */
+  /** The role for clients without a credential, if etcd may have served those over TLS. */
   readonly anonymousRole?: string | undefined;
-  /** @internal Whether etcd lists its members to anybody; undefined if that is not known. */
+  /** Whether etcd lists its members to anybody; undefined if that is not known. */
   readonly isMemberListOpen?: boolean | undefined;
   /** What is not copied, each with the reason. */
   readonly leftBehind: readonly string[];

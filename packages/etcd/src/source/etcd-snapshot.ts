@@ -1,26 +1,27 @@
 /** E16: turns the state of a backup into the database of an etcd (docs/wire/etcd-database.md). */
 import { create, toBinary } from "@bufbuild/protobuf";
-import { isFlagOfLock } from "@caucus/base/internal";
+import { isFlagOfLock } from "@caucus/base";
 import {
+  AUTH_RECORDS_MAX,
+  decodeRegistryRow,
+  exportedEntry,
+  FEED_START,
+  isBeingDeleted,
   listAuthRecords,
   listLeases,
   type RetentionPolicy,
-  readCounters,
-  readQuotas,
-  type StateReader,
-  type StateRecord,
-} from "@caucus/kv";
-import {
-  AUTH_RECORDS_MAX,
-  exportedEntry,
-  isBeingDeleted,
   readConsulHead,
   readConsulSession,
+  readCounters,
+  readFeedPage,
+  readQuotas,
+  readRegistryHead,
   readThrottles,
   retentionInForce,
+  type StateReader,
+  type StateRecord,
   skippedNumber,
-} from "@caucus/kv/internal";
-import { decodeRegistryRow, FEED_START, readFeedPage, readRegistryHead } from "@caucus/kv/registry";
+} from "@caucus/kv";
 import { StoredLeaseSchema } from "../generated/database_pb.ts";
 import { keyValueSize, writeKeyValue } from "../services/key-value-writer.ts";
 import { idOf } from "../services/keys.ts";

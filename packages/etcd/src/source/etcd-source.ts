@@ -1,8 +1,7 @@
 import { tmpdir } from "node:os";
 import { CaucusError } from "@caucus/base";
 import { type KeyEntry, keyAfter } from "@caucus/kv";
-import type { ImportSource } from "@caucus/node";
-import type { FollowedSource } from "@caucus/node/internal";
+import type { FollowedSource, ImportSource } from "@caucus/node";
 import { KV, Lease, Maintenance } from "../generated/rpc_pb.ts";
 import { NO_BOUND } from "../services/auth/permissions.ts";
 import { idOf, leaseOf } from "../services/keys.ts";

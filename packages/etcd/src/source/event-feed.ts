@@ -1,6 +1,6 @@
 import { CaucusError } from "@caucus/base";
-import { CallError } from "@caucus/grpc/internal";
-import type { FollowedSource } from "@caucus/node/internal";
+import { CallError } from "@caucus/grpc";
+import type { FollowedSource } from "@caucus/node";
 import { CODES } from "../calls/status.ts";
 import { type Event, Event_EventType } from "../generated/mvcc_pb.ts";
 import { Watch, type WatchResponse } from "../generated/rpc_pb.ts";

@@ -2,16 +2,17 @@
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import {
+  AUTH_RECORDS_MAX,
   BUILT_IN_ROLES,
   compareBytes,
+  ETCD_USERS,
   listAuthRecords,
   type RecordIn,
   type RoleRecord,
   type StateReader,
   USER_PREFIXES,
 } from "@caucus/kv";
-import { AUTH_RECORDS_MAX, ETCD_USERS } from "@caucus/kv/internal";
-import { bcryptProblem, hashForEtcd } from "@caucus/security/internal";
+import { bcryptProblem, hashForEtcd } from "@caucus/security";
 import { StoredRoleSchema, StoredUserSchema } from "../generated/database_pb.ts";
 import { etcdRoleName, ourRoleName, ROOT } from "../services/auth/names.ts";
 import { NO_BOUND, permissionsIn } from "../services/auth/permissions.ts";

@@ -1,6 +1,6 @@
 /** Finds out whom a running etcd serves. It never changes anything. */
 import { CaucusError, DecodeError } from "@caucus/base";
-import { CallError } from "@caucus/grpc/internal";
+import { CallError } from "@caucus/grpc";
 import { CODES } from "../calls/status.ts";
 import { Auth, Cluster, KV, Maintenance } from "../generated/rpc_pb.ts";
 import { NO_BOUND } from "../services/auth/permissions.ts";
@@ -16,7 +16,7 @@ export interface LiveAccessOptions {
   readonly spoolFolder: string;
   /** The text of `/metrics`; empty if it can't be read. */
   metrics(): Promise<string>;
-  /** @internal The same for `/debug/vars`. */
+  /** The same for `/debug/vars`. */
   readonly debugVars?: (() => Promise<string>) | undefined;
 }
 

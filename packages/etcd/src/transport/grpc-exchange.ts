@@ -2,14 +2,8 @@
 import type { Socket } from "node:net";
 import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { CaucusError } from "@caucus/base";
-import {
-  type CallStream,
-  ERRORS,
-  type Headers,
-  timeoutIn,
-  trailersOf,
-} from "@caucus/grpc/internal";
-import type { LongResponse, RequestContext } from "@caucus/server/internal";
+import { type CallStream, ERRORS, type Headers, timeoutIn, trailersOf } from "@caucus/grpc";
+import type { LongResponse, RequestContext } from "@caucus/server";
 import type { Encoded, Exchange } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import { checkFields } from "./field-count.ts";

@@ -1,6 +1,6 @@
 /** The requests of one gRPC call. A large one is let in only once it has its memory. */
 import { gunzipSync } from "node:zlib";
-import type { CallStream, Headers, StreamListener } from "@caucus/grpc/internal";
+import type { CallStream, Headers, StreamListener } from "@caucus/grpc";
 import { SMALL_BYTES } from "../calls/exchange.ts";
 import { Status } from "../calls/status.ts";
 import type { MessageSource } from "./request-reader.ts";

@@ -1,9 +1,9 @@
 /** The HTTP/2 connections of the port. */
 
 import type { Socket } from "node:net";
-import { MEMORY } from "@caucus/base/internal";
-import { type CallStream, GrpcConnection, type Headers } from "@caucus/grpc/internal";
-import { type Connections, drainOf } from "@caucus/server/internal";
+import { MEMORY } from "@caucus/base";
+import { type CallStream, GrpcConnection, type Headers } from "@caucus/grpc";
+import { type Connections, drainOf } from "@caucus/server";
 import type { Method } from "../calls/method.ts";
 import { Status } from "../calls/status.ts";
 import { unserved } from "../services/methods.ts";

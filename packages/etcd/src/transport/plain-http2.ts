@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
-import { type CallStream, encodeHeaders, type Headers } from "@caucus/grpc/internal";
+import { type CallStream, encodeHeaders, type Headers } from "@caucus/grpc";
 
 /** What the gateway needs of a request and its response, in either version of HTTP. */
 export type PlainRequest = Readable &

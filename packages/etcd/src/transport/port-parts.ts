@@ -1,4 +1,4 @@
-import type { Connections } from "@caucus/server/internal";
+import type { Connections } from "@caucus/server";
 import type { Dispatcher } from "../calls/dispatcher.ts";
 import type { Method } from "../calls/method.ts";
 import type { ServiceParts } from "../services/service-parts.ts";

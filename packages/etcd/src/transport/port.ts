@@ -2,9 +2,8 @@
 import type { Server as Http } from "node:http";
 import { createServer, type Server } from "node:net";
 import type { Address, RoomCounts } from "@caucus/base";
-import { GrpcConnection, refusalOfConnection, trailersOf } from "@caucus/grpc/internal";
+import { GrpcConnection, refusalOfConnection, trailersOf } from "@caucus/grpc";
 import { identityOf } from "@caucus/security";
-import { parseInTurns } from "@caucus/server";
 import {
   type Connections,
   clientAddress,
@@ -12,7 +11,8 @@ import {
   Listener,
   listenOn,
   type Newcomer,
-} from "@caucus/server/internal";
+  parseInTurns,
+} from "@caucus/server";
 import { Status } from "../calls/status.ts";
 import { createGateway, createHttp1Server } from "./gateway.ts";
 import { GrpcSessions } from "./grpc-sessions.ts";

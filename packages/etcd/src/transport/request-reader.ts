@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
-import { type RequestContext, type Reservation, withoutReading } from "@caucus/server/internal";
+import { type RequestContext, type Reservation, withoutReading } from "@caucus/server";
 import { SMALL_BYTES } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import type { ServiceParts } from "../services/service-parts.ts";

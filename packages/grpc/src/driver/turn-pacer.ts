@@ -1,5 +1,5 @@
 /** Limits how much input the connections of a port process in one turn of the event loop. */
-import { TickBudget } from "@caucus/base/internal";
+import { TickBudget } from "@caucus/base";
 import type { Work } from "../core/session.ts";
 
 /** Decides when a connection is read. */

@@ -1,6 +1,5 @@
 /** The compression of headers (RFC 7541). */
-import { latin1 } from "@caucus/base";
-import { areEqualBytes } from "@caucus/base/internal";
+import { areEqualBytes, latin1 } from "@caucus/base";
 import { ConnectionError, ERRORS } from "./frames.ts";
 import { decodeHuffman } from "./huffman.ts";
 

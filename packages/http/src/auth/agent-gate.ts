@@ -1,9 +1,9 @@
-import type { Agent } from "@caucus/agent/internal";
+import type { Agent } from "@caucus/agent";
 import { CaucusError } from "@caucus/base";
 import { type Caller, REFUSED_WITHOUT_RAFT, toHave, uncheckedCaller } from "@caucus/node";
 import { parseToken } from "@caucus/security";
 import type { Server } from "@caucus/server";
-import { userOf } from "@caucus/server/internal/http";
+import { userOf } from "@caucus/server/http";
 import { callOf } from "./calls.ts";
 import type { Gate } from "./gate.ts";
 

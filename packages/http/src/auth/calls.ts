@@ -1,6 +1,6 @@
-import { FOR_CONSUL_HEADER } from "@caucus/node/internal";
+import { FOR_CONSUL_HEADER } from "@caucus/node";
 import { Call } from "@caucus/server";
-import { bearerOf, type RouteRequest, traceFields } from "@caucus/server/internal/http";
+import { bearerOf, type RouteRequest, traceFields } from "@caucus/server/http";
 
 /** The request as the server knows it. Without a secret, nothing asks for this. */
 export function callOf(request: RouteRequest): Call {

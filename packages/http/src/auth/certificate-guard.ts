@@ -1,11 +1,10 @@
 /** `--client-cert-auth` on the HTTP port. It comes before all routes, relays, WebSockets and forwarding. */
 import type { Socket } from "node:net";
-import { isForwarded } from "@caucus/agent/internal";
+import { isForwarded } from "@caucus/agent";
 import { CaucusError } from "@caucus/base";
-import { identityOf, type NodeSecurity } from "@caucus/security";
-import { AGENT_PROOF_HEADER, isAgentProof } from "@caucus/security/internal";
+import { AGENT_PROOF_HEADER, identityOf, isAgentProof, type NodeSecurity } from "@caucus/security";
 import { hasRaft, type Server } from "@caucus/server";
-import { problemOf, sendProblem } from "@caucus/server/internal/http";
+import { problemOf, sendProblem } from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { HealthPort } from "../connections/health-port.ts";
 import { callOf } from "./calls.ts";

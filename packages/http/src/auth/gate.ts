@@ -1,5 +1,5 @@
 import type { Caller, Right } from "@caucus/node";
-import type { AclRights } from "@caucus/registry/internal";
+import type { AclRights } from "@caucus/registry";
 import type { Server } from "@caucus/server";
 import type { FastifyRequest } from "fastify";
 import type { HealthPort } from "../connections/health-port.ts";

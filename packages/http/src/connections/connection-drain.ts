@@ -6,7 +6,7 @@
  */
 import { Server as TcpServer } from "node:net";
 import { setImmediate as endOfTurn, setTimeout as sleep } from "node:timers/promises";
-import { type Connections, QUIET_MS } from "@caucus/server/internal";
+import { type Connections, QUIET_MS } from "@caucus/server";
 import type { FastifyInstance } from "fastify";
 
 /** How often a stopping server checks its connections, in ms. */

@@ -6,7 +6,7 @@
  */
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { isEventStream } from "@caucus/agent/internal";
+import { isEventStream } from "@caucus/agent";
 
 const BEGINNING = "HTTP/1.1 ";
 

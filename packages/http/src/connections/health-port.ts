@@ -1,8 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
-import type { ProbeLane } from "@caucus/server";
-import type { Connections } from "@caucus/server/internal";
-import { listenOn } from "@caucus/server/internal";
-import { problemOf, sendProblem } from "@caucus/server/internal/http";
+import { type Connections, listenOn, type ProbeLane } from "@caucus/server";
+import { problemOf, sendProblem } from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { HttpAddress } from "../options.ts";
 

@@ -1,6 +1,6 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
-import { drainHttp1, Listener, type ListenerParts } from "@caucus/server/internal";
+import { drainHttp1, Listener, type ListenerParts } from "@caucus/server";
 import { refuseConnection, refusePlaintext } from "../errors/client-error.ts";
 import type { RouteTable } from "../hooks/route-table.ts";
 import type { GrpcConnections } from "../options.ts";

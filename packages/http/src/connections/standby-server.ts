@@ -6,9 +6,8 @@ import { createServer as createHttpServer, type RequestListener } from "node:htt
 import { createServer, type Socket } from "node:net";
 import { PROBLEM_TYPE } from "@caucus/api";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
-import { PROMETHEUS_TYPE, sniff, standbyMetrics } from "@caucus/server";
-import { listenOn } from "@caucus/server/internal";
-import { problemOf } from "@caucus/server/internal/http";
+import { listenOn, PROMETHEUS_TYPE, sniff, standbyMetrics } from "@caucus/server";
+import { problemOf } from "@caucus/server/http";
 import type { HttpAddress } from "../options.ts";
 import { allowHalfClose } from "./half-close.ts";
 

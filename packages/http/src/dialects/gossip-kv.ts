@@ -4,7 +4,7 @@
  * the writing routes do not accept it.
  */
 import { deleteKeySchema, setKeySchema } from "@caucus/api/dialects/gossip-kv";
-import { invalid, refuseBadEncoding, sendProblem } from "@caucus/server/internal/http";
+import { invalid, refuseBadEncoding, sendProblem } from "@caucus/server/http";
 import { refuseUnprovenPages } from "../hooks/browser-guard.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";
 import { registerGossipState } from "../routes/cluster/gossip-state.ts";

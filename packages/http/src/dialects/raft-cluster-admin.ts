@@ -14,7 +14,7 @@ import {
 } from "@caucus/api/dialects/raft-cluster-admin";
 import { CaucusError } from "@caucus/base";
 import type { ClusterAdministration } from "@caucus/node";
-import { checkAddress, checkLabel, ofNode, plain, raftStatus } from "@caucus/server/internal/http";
+import { checkAddress, checkLabel, ofNode, plain, raftStatus } from "@caucus/server/http";
 import type { RouteContext } from "../route-context.ts";
 import { voterLabels } from "../routes/cluster/admin.ts";
 import { sendHealth } from "../routes/operations/health.ts";

@@ -11,7 +11,7 @@ import {
   type Problem,
   problemOfThrown,
   statusOf,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type {
   FastifyInstance,
   FastifyReply,

@@ -4,7 +4,7 @@ import type {
   TransactionBody,
 } from "@caucus/api/dialects/raft-cluster";
 import type { Command, Condition, Operation } from "@caucus/node";
-import { invalid, keyBytes, oldKeyBytes, valueBytes } from "@caucus/server/internal/http";
+import { invalid, keyBytes, oldKeyBytes, valueBytes } from "@caucus/server/http";
 
 const CONDITIONS = {
   exists: "exists",

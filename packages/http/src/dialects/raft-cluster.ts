@@ -15,7 +15,7 @@ import {
 } from "@caucus/api/dialects/raft-cluster";
 import { assert } from "@caucus/base";
 import { type KeyEntry, LIST_BYTES_MAX } from "@caucus/node";
-import { PagedList } from "@caucus/server/internal";
+import { PagedList } from "@caucus/server";
 import {
   invalid,
   keyBytes,
@@ -24,7 +24,7 @@ import {
   rangeOf,
   refuseBadEncoding,
   valueBytes,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { Dialect, RouteContext } from "../route-context.ts";
 import { type TextOrBase64, textOrBase64 } from "../routes/keys/record-json.ts";
 import { writeOptions } from "../schemas/request-options.ts";

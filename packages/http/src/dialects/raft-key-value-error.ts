@@ -5,9 +5,8 @@
  * an `Err`.
  */
 import type { CaucusError } from "@caucus/base";
-import type { AgentStatus, NodeStatus } from "@caucus/node";
-import { memberWithLabel } from "@caucus/node";
-import { statusOf } from "@caucus/server/internal/http";
+import { type AgentStatus, memberWithLabel, type NodeStatus } from "@caucus/node";
+import { statusOf } from "@caucus/server/http";
 
 export interface ErrorAnswer {
   readonly status: number;

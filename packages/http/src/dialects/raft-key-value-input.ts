@@ -8,7 +8,7 @@ import {
   nameType,
   quote,
   valueBytes,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import { checkVoters } from "../routes/cluster/admin.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

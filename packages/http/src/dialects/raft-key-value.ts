@@ -27,7 +27,7 @@ import {
   problemOfThrown,
   raftStatus,
   SMALL_BODY_BYTES,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Dialect, RouteContext } from "../route-context.ts";
 import { textOrBase64 } from "../routes/keys/record-json.ts";

@@ -1,4 +1,4 @@
-import { refuseAsConsul, registerConsul } from "@caucus/consul/internal";
+import { refuseAsConsul, registerConsul } from "@caucus/consul";
 import type { FastifyInstance } from "fastify";
 import type { HttpServerConfig } from "../options.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";

@@ -5,13 +5,7 @@
  */
 import { membersSchema, updateServiceSchema } from "@caucus/api/dialects/service-registry";
 import { checkServiceInfo, SERVICE_KINDS, serviceObject } from "@caucus/node";
-import {
-  invalid,
-  ofNode,
-  problemOfThrown,
-  quote,
-  refuseBadEncoding,
-} from "@caucus/server/internal/http";
+import { invalid, ofNode, problemOfThrown, quote, refuseBadEncoding } from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { refuseUnprovenPages } from "../hooks/browser-guard.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";

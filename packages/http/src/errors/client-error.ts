@@ -1,8 +1,7 @@
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { PROBLEM_TYPE } from "@caucus/api";
-import type { HttpErrorCode } from "@caucus/server/internal/http";
-import { type Problem, problemOf } from "@caucus/server/internal/http";
+import { type HttpErrorCode, type Problem, problemOf } from "@caucus/server/http";
 
 /**
  * Answers input that is not a complete request: garbage, an oversized head, or a request that timed

@@ -1,4 +1,4 @@
-import { nameType, quote } from "@caucus/server/internal/http";
+import { nameType, quote } from "@caucus/server/http";
 import type { FastifySchemaValidationError } from "fastify";
 
 interface DetailedError extends FastifySchemaValidationError {

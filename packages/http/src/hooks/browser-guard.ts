@@ -5,7 +5,7 @@
  * suppressed by the page.
  */
 
-import { hasBody, problemOf, sendProblem } from "@caucus/server/internal/http";
+import { hasBody, problemOf, sendProblem } from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { CLUSTER_HEADER, REVISION_HEADER } from "./cluster-header.ts";
 

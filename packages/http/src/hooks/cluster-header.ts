@@ -5,7 +5,7 @@
  */
 import { CaucusError } from "@caucus/base";
 import type { NodeInspection } from "@caucus/node";
-import type { RouteReply, RouteRequest } from "@caucus/server/internal/http";
+import type { RouteReply, RouteRequest } from "@caucus/server/http";
 
 export const CLUSTER_HEADER = "Caucus-Cluster";
 const HEADER_KEY = CLUSTER_HEADER.toLowerCase();

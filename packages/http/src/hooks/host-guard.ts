@@ -1,5 +1,5 @@
 import type { Server } from "@caucus/server";
-import { problemOf, sendProblem } from "@caucus/server/internal/http";
+import { problemOf, sendProblem } from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 
 /** H26: refuses requests whose `Host` is not a name of this node. */

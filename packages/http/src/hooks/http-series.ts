@@ -1,7 +1,6 @@
-import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
-import type { Server } from "@caucus/server";
-import type { CallEnd } from "@caucus/server/internal";
-import { type HttpRoute, type RouteReply, traceFields } from "@caucus/server/internal/http";
+import { CLIENT_FAULT_HEADER } from "@caucus/node";
+import type { CallEnd, Server } from "@caucus/server";
+import { type HttpRoute, type RouteReply, traceFields } from "@caucus/server/http";
 
 /** Unmatched paths share one label, so clients cannot inflate cardinality. */
 const NO_ROUTE = "none";

@@ -1,5 +1,5 @@
 import type { Server } from "@caucus/server";
-import { problemOfThrown } from "@caucus/server/internal/http";
+import { problemOfThrown } from "@caucus/server/http";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 /** H251: tells the operator of each registration that would fail again if its client repeated it. */

@@ -1,13 +1,13 @@
-import { RELAY_PATH } from "@caucus/agent/internal";
+import { RELAY_PATH } from "@caucus/agent";
 import { assert } from "@caucus/base";
-import { isUrgent } from "@caucus/server/internal";
+import { isUrgent } from "@caucus/server";
 import {
   type HttpRoute,
   type Problem,
   problemOf,
   type RouteRequest,
   sendProblem,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 /** A dialect, as far as it refuses unknown paths in its own format. */

@@ -1,7 +1,7 @@
 /** H104: on a node with a secret, finds the requests without a credential, and counts them apart. */
-import { anonymousStanding, type Standing } from "@caucus/node/internal";
-import type { Connections, RequestContext } from "@caucus/server/internal";
-import { bearerOf, hasCertificate, userOf } from "@caucus/server/internal/http";
+import { anonymousStanding, type Standing } from "@caucus/node";
+import type { Connections, RequestContext } from "@caucus/server";
+import { bearerOf, hasCertificate, userOf } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../options.ts";
 

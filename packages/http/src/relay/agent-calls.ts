@@ -1,15 +1,8 @@
 /** The calls that an agent without gossip makes on its relay in its own name (docs/wire/relay.md). */
-import { FLEET_FEED } from "@caucus/agent/internal";
+import { FLEET_FEED } from "@caucus/agent";
 import { toHave } from "@caucus/node";
-import { FEED_CURSOR, FEED_START } from "@caucus/registry";
-import { encodeSharedPage } from "@caucus/registry/internal";
-import {
-  invalid,
-  type RelayedRoute,
-  raftStatus,
-  sendThrown,
-  sourceOf,
-} from "@caucus/server/internal/http";
+import { encodeSharedPage, FEED_CURSOR, FEED_START } from "@caucus/registry";
+import { invalid, type RelayedRoute, raftStatus, sendThrown, sourceOf } from "@caucus/server/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteOptions } from "fastify";
 import type { HttpServerConfig } from "../options.ts";
 

@@ -7,7 +7,7 @@ import {
   type RouteReply,
   type RouteRequest,
   SMALL_RESPONSE_BYTES,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { RelayStream } from "./relay-stream.ts";
 
 /** The reply to a relayed request. It sends what Fastify's would. */

@@ -8,10 +8,10 @@ import {
   RELAY_METHOD,
   RELAY_PATH,
   RELAY_PROTOCOL,
-} from "@caucus/agent/internal";
-import { MEMORY } from "@caucus/base/internal";
-import { type CallStream, ERRORS, GrpcConnection, TurnPacer } from "@caucus/grpc/internal";
-import { problemOf, sendProblem } from "@caucus/server/internal/http";
+} from "@caucus/agent";
+import { MEMORY } from "@caucus/base";
+import { type CallStream, ERRORS, GrpcConnection, TurnPacer } from "@caucus/grpc";
+import { problemOf, sendProblem } from "@caucus/server/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { RelayStream } from "./relay-stream.ts";
 import { RelayedRequests, type RelayParts } from "./relayed-requests.ts";

@@ -1,7 +1,7 @@
 import type { Readable } from "node:stream";
-import { encodeRelayed } from "@caucus/agent/internal";
-import { type CallStream, ERRORS } from "@caucus/grpc/internal";
-import type { Channel } from "@caucus/server/internal";
+import { encodeRelayed } from "@caucus/agent";
+import { type CallStream, ERRORS } from "@caucus/grpc";
+import type { Channel } from "@caucus/server";
 
 const PIECE_BYTES: number = 64 * 1_024;
 

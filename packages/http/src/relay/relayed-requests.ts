@@ -1,11 +1,10 @@
 /** H182: makes a request of each relayed call, and has it admitted like one over HTTP. */
 
 import type { Socket } from "node:net";
-import { FLEET_FEED, type RelayedRequest } from "@caucus/agent/internal";
+import { FLEET_FEED, type RelayedRequest } from "@caucus/agent";
 import { assert, CaucusError } from "@caucus/base";
-import type { CallStream } from "@caucus/grpc/internal";
-import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
-import type { Server } from "@caucus/server";
+import type { CallStream } from "@caucus/grpc";
+import { CLIENT_FAULT_HEADER } from "@caucus/node";
 import {
   type Applicant,
   CallSlots,
@@ -14,7 +13,8 @@ import {
   type Entrance,
   isAgentsOwn,
   RequestContext,
-} from "@caucus/server/internal";
+  type Server,
+} from "@caucus/server";
 import {
   type HttpRoute,
   MEMORY_WAIT_MS_MAX,
@@ -22,7 +22,7 @@ import {
   type RouteRequest,
   repeaterOf,
   SMALL_BODY_BYTES,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyInstance } from "fastify";
 import { callOf } from "../auth/calls.ts";
 import { nameCluster } from "../hooks/cluster-header.ts";

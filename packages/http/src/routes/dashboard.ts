@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { CaucusError } from "@caucus/base";
-import { ofNode } from "@caucus/server/internal/http";
+import { ofNode } from "@caucus/server/http";
 import type { FastifyInstance } from "fastify";
 import { DASHBOARD_PATH } from "../hooks/browser-guard.ts";
 import type { HttpServerConfig } from "../options.ts";

@@ -2,7 +2,7 @@
 
 import { problemResponses } from "@caucus/api";
 import { ERROR_REASONS } from "@caucus/base";
-import { type HttpRoute, problemOf, sendProblem } from "@caucus/server/internal/http";
+import { type HttpRoute, problemOf, sendProblem } from "@caucus/server/http";
 import swagger from "@fastify/swagger";
 import type { FastifySwaggerUiOptions } from "@fastify/swagger-ui";
 import swaggerUi from "@fastify/swagger-ui";

@@ -1,6 +1,6 @@
 /** Serves the OpenAPI document and Swagger UI. Few nodes are ever asked, so both load at first use. */
 
-import { ofNode } from "@caucus/server/internal/http";
+import { ofNode } from "@caucus/server/http";
 import type { FastifyInstance, RouteOptions } from "fastify";
 import { SWAGGER_UI_PREFIX } from "../hooks/browser-guard.ts";
 import type { Dialect } from "../route-context.ts";

@@ -1,8 +1,8 @@
 /** Reads the options of reads and writes from a query. */
 import type { ListQuery, WriteQuery } from "@caucus/api";
 import type { FencingToken, ReadOptions, SessionTag, WriteOptions } from "@caucus/node";
-import type { RequestContext } from "@caucus/server/internal";
-import { invalid, lockBytes, positiveInteger } from "@caucus/server/internal/http";
+import type { RequestContext } from "@caucus/server";
+import { invalid, lockBytes, positiveInteger } from "@caucus/server/http";
 
 interface Asking<Query> {
   readonly context: RequestContext;

@@ -1,8 +1,8 @@
 import { Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { CaucusError } from "@caucus/base";
-import { isDismissal } from "@caucus/server/internal";
-import { BEARER_PROTOCOL, problemOf, sendProblem } from "@caucus/server/internal/http";
+import { isDismissal } from "@caucus/server";
+import { BEARER_PROTOCOL, problemOf, sendProblem } from "@caucus/server/http";
 import websocket from "@fastify/websocket";
 import type { FastifyReply } from "fastify";
 import type { TypedApp } from "../schemas/schema-types.ts";

@@ -1,6 +1,6 @@
 import { IncomingMessage } from "node:http";
-import { RELAY_PATH, RELAY_PROTOCOL } from "@caucus/agent/internal";
-import { hasBody } from "@caucus/server/internal/http";
+import { RELAY_PATH, RELAY_PROTOCOL } from "@caucus/agent";
+import { hasBody } from "@caucus/server/http";
 
 export const EVENTS_PATH = "/api/cluster/events";
 export const SOCKET_PATH = "/api/socket";

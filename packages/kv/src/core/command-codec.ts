@@ -40,7 +40,6 @@ const HAS_SLICING = 2;
 export interface TaggedCommand {
   readonly command: Command;
   readonly session: SessionTag | undefined;
-  /** @internal */
   readonly slicing?: Slicing;
 }
 
@@ -49,7 +48,7 @@ export function encodeCommand(command: Command, session?: SessionTag): Uint8Arra
   return encodeSliced(command, session, undefined);
 }
 
-/** @internal Like {@link encodeCommand}. With `slicing`, the command needs state level 14. */
+/** Like {@link encodeCommand}. With `slicing`, the command needs state level 14. */
 export function encodeSliced(
   command: Command,
   session: SessionTag | undefined,

@@ -1,5 +1,5 @@
 /** What a command of an older kind may hold only from a later state level on. */
-import { isHost } from "@caucus/base/internal";
+import { isHost } from "@caucus/base";
 import type { AuthRecord, AuthTable } from "../model/auth-command.ts";
 import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
 import { type Check, REGISTRY_LIMITS, type Registration } from "../model/registry-record.ts";

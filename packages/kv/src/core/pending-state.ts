@@ -16,7 +16,7 @@ import { THRESHOLDS } from "../model/thresholds.ts";
 import { countersIn, countersRecord } from "../wire/state-codec.ts";
 import type { SpaceMeter } from "./space/space-meter.ts";
 
-/** @internal What the entry that is being applied allows a large range. `session` is 0 without one. */
+/** What the entry that is being applied allows a large range. `session` is 0 without one. */
 export interface AllowedSlicing {
   readonly keysMax: number;
   readonly mustCount: boolean;
@@ -26,7 +26,7 @@ export interface AllowedSlicing {
   readonly sequence: number;
 }
 
-/** @internal Is told of each read, and may throw. */
+/** Is told of each read, and may throw. */
 export interface ReadGuard {
   got(key: Uint8Array, value: Uint8Array | undefined): void;
   scans(range: KeyRange): void;
@@ -37,13 +37,13 @@ export interface ReadGuard {
  * single write. Call `clear` after each StateStore.write.
  */
 export class PendingState implements StateReader {
-  /** @internal K150: counts the keys that are deleted here, and in copies of this state. */
+  /** K150: counts the keys that are deleted here, and in copies of this state. */
   meter: SpaceMeter | undefined;
-  /** @internal K170: who has asked for the command that is being applied; empty if nobody is named. */
+  /** K170: who has asked for the command that is being applied; empty if nobody is named. */
   user: string;
-  /** @internal K190: undefined unless the command that is being applied may be sliced. */
+  /** K190: undefined unless the command that is being applied may be sliced. */
   slicing: AllowedSlicing | undefined;
-  /** @internal K191. Copies of this state need none, because they read through it. */
+  /** K191. Copies of this state need none, because they read through it. */
   guard: ReadGuard | undefined;
   readonly #base: StateReader;
   #changes: ChangeMap | PackedChanges = new ChangeMap();

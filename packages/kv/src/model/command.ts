@@ -279,9 +279,9 @@ export interface LeaderStamps {
   readonly elapsedMs: number;
   /** The date, in ms since the epoch: never later than the median of the voters' wall clocks. */
   readonly dateMs: number;
-  /** @internal K150: a deletion may raise the state's `spentBytes` to this. Absent if space is plentiful. */
+  /** K150: a deletion may raise the state's `spentBytes` to this. Absent if space is plentiful. */
   readonly copyingBytesMax?: number | undefined;
-  /** @internal K151: the same for a deletion that compacts. Present only while puts are refused. */
+  /** K151: the same for a deletion that compacts. Present only while puts are refused. */
   readonly compactingBytesMax?: number | undefined;
 }
 

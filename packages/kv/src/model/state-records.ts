@@ -47,7 +47,7 @@ export interface StateCounters {
   readonly history: HistoryCounters;
   readonly leases: LeaseCounters;
   readonly auth: AuthCounters;
-  /** @internal Absent unless a deletion is open. */
+  /** Absent unless a deletion is open. */
   readonly deletion?: OpenDeletion;
 }
 

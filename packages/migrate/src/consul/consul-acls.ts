@@ -1,8 +1,8 @@
 /** The policies, roles, auth methods, binding rules and tokens of a running Consul. */
 import { CaucusError } from "@caucus/base";
-import { isObject } from "@caucus/cli-base/internal";
-import { AclCopy, HIDDEN } from "@caucus/consul/internal";
-import type { SourceRights } from "@caucus/node/internal";
+import { isObject } from "@caucus/cli-base";
+import { AclCopy, HIDDEN } from "@caucus/consul";
+import type { SourceRights } from "@caucus/node";
 import type { Notes } from "../formats/notes.ts";
 import type { ConsulReader } from "./consul-reader.ts";
 

@@ -1,9 +1,8 @@
 /** The external nodes of a running Consul, as commands for the registry. All else is noted as left behind. */
 import { CaucusError } from "@caucus/base";
-import { isObject } from "@caucus/cli-base/internal";
-import { entryIn, NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "@caucus/consul/internal";
-import { clipOutput, type RegistryCommand } from "@caucus/registry";
-import { newerContentOf, nodeProblem } from "@caucus/registry/internal";
+import { isObject } from "@caucus/cli-base";
+import { entryIn, NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "@caucus/consul";
+import { clipOutput, newerContentOf, nodeProblem, type RegistryCommand } from "@caucus/registry";
 import type { Notes } from "../formats/notes.ts";
 import type { ConsulReader, Fields } from "./consul-reader.ts";
 

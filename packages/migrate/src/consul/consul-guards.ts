@@ -1,6 +1,6 @@
 /** Each reason for which Consul refuses a client becomes an option, a difference, or something that is not known. */
-import { isObject } from "@caucus/cli-base/internal";
-import { differencesOfConsul } from "@caucus/consul/internal";
+import { isObject } from "@caucus/cli-base";
+import { differencesOfConsul } from "@caucus/consul";
 import { type Guards, type MemberOption, SECRET_OPTION } from "../member-options.ts";
 import type { Fields } from "./consul-reader.ts";
 

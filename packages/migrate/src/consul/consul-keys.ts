@@ -1,6 +1,6 @@
 /** The keys of a running Consul, as the source of an import. */
 
-import { isObject } from "@caucus/cli-base/internal";
+import { isObject } from "@caucus/cli-base";
 import type { ImportSource } from "@caucus/node";
 import { exactBytes, flagsOf, jsonWithFlags, shownKey } from "../formats/imported-keys.ts";
 import type { Notes } from "../formats/notes.ts";

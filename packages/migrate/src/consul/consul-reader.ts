@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { Agent, get, type IncomingMessage } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import { CaucusError, decodeText, printable } from "@caucus/base";
-import { isObject, jsonOf } from "@caucus/cli-base/internal";
+import { isObject, jsonOf } from "@caucus/cli-base";
 import type { Access } from "../moving.ts";
 import { arrayElements } from "./array-elements.ts";
 

@@ -9,7 +9,7 @@ import {
   print,
   readSmallFile,
   tableText,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import { type Imported, importStore } from "@caucus/node";
 import type { RegistryCommand } from "@caucus/registry";
 import { Notes } from "../formats/notes.ts";

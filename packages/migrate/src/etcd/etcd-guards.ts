@@ -2,7 +2,7 @@
  * N182: each reason for which etcd refuses a client becomes an option, a difference, or something that is
  * not known. While it is not known whether etcd demands certificates, the options do.
  */
-import type { EtcdRights } from "@caucus/etcd/internal";
+import type { EtcdRights } from "@caucus/etcd";
 import { type Guards, type MemberOption, SECRET_OPTION } from "../member-options.ts";
 
 export function etcdGuards(rights: EtcdRights): Guards {

@@ -1,9 +1,9 @@
 /** What an import from etcd prints: what it has found, what differs, and the command that starts the copy. */
 
-import { shellWord } from "@caucus/base/internal";
-import { tableText } from "@caucus/cli-base/internal";
-import type { EtcdRights } from "@caucus/etcd/internal";
-import { ETCD_RETENTION, type Followed } from "@caucus/node/internal";
+import { shellWord } from "@caucus/base";
+import { tableText } from "@caucus/cli-base";
+import type { EtcdRights } from "@caucus/etcd";
+import { ETCD_RETENTION, type Followed } from "@caucus/node";
 import { acceptedLines, hasLosses, type Losses, type LossFlags } from "../losses.ts";
 import {
   flagsText,

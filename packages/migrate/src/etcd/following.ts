@@ -2,8 +2,8 @@
 
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { type CommandContext, keysText, type ProgressBar } from "@caucus/cli-base/internal";
-import type { FollowOptions, FollowState } from "@caucus/node/internal";
+import { type CommandContext, keysText, type ProgressBar } from "@caucus/cli-base";
+import type { FollowOptions, FollowState } from "@caucus/node";
 
 const WORD = "finish";
 /** Node.js keeps SIGUSR1 for its debugger. */

@@ -6,16 +6,10 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { CaucusError, DecodeError, printable } from "@caucus/base";
-import {
-  type CommandContext,
-  type Exit,
-  makeTemporaryFolder,
-  print,
-  warn,
-} from "@caucus/cli-base/internal";
-import { chunksOf } from "@caucus/cli-base/internal/process";
-import { EtcdDatabase, spool } from "@caucus/etcd/internal";
-import { replayStore } from "@caucus/node/internal";
+import { type CommandContext, type Exit, makeTemporaryFolder, print, warn } from "@caucus/cli-base";
+import { chunksOf } from "@caucus/cli-base/process";
+import { EtcdDatabase, spool } from "@caucus/etcd";
+import { replayStore } from "@caucus/node";
 import { refuseLosses } from "../losses.ts";
 import { type MoveFlags, moving, usage } from "../moving.ts";
 import { accessLost, etcdReport, etcdReportText } from "./etcd-report.ts";

@@ -1,18 +1,10 @@
 /** `caucus import --from-etcd`: makes the first node of a new cluster from a running etcd. */
 import { tmpdir } from "node:os";
-import {
-  type CommandContext,
-  type Exit,
-  isObject,
-  jsonOf,
-  print,
-  warn,
-} from "@caucus/cli-base/internal";
+import { type CommandContext, type Exit, isObject, jsonOf, print, warn } from "@caucus/cli-base";
 import { type NodeTransportOptions, nodeTransport } from "@caucus/client";
-import type { EtcdRights } from "@caucus/etcd/internal";
+import type { EtcdRights } from "@caucus/etcd";
 import { EtcdSource } from "@caucus/etcd/source";
-import { importStore } from "@caucus/node";
-import { type Followed, followStore } from "@caucus/node/internal";
+import { type Followed, followStore, importStore } from "@caucus/node";
 import { type Losses, refuseLosses } from "../losses.ts";
 import { accessOf, type MoveFlags, moving, readPassword, usage } from "../moving.ts";
 import type { FromEtcdFlags } from "../moving-schema.ts";

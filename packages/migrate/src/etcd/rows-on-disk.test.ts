@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { createSeededRng } from "@caucus/base";
-import { spool } from "@caucus/etcd/internal";
+import { spool } from "@caucus/etcd";
 import { RowSorter, Run } from "./rows-on-disk.ts";
 
 const keyOf = (at: number): Uint8Array => Uint8Array.of(at >> 8, at & 0xff);

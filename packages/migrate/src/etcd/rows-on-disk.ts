@@ -1,8 +1,7 @@
 /** More rows than fit into memory, in one scratch file: a table to look them up, and a sort. */
 import { appendFileSync, readSync } from "node:fs";
 import { ByteReader, ByteWriter } from "@caucus/base";
-import { compareBytes } from "@caucus/node";
-import type { BackupState } from "@caucus/node/internal";
+import { type BackupState, compareBytes } from "@caucus/node";
 
 type Row = ReturnType<BackupState["scan"]>[number];
 type Range = Parameters<BackupState["scan"]>[0];

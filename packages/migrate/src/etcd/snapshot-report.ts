@@ -1,9 +1,8 @@
 /** What an export for etcd prints: what the snapshot has, what stays behind, and how to start etcd on it. */
 
-import { printable } from "@caucus/base";
-import { shellWord } from "@caucus/base/internal";
-import { tableText, timeText } from "@caucus/cli-base/internal";
-import type { EtcdSnapshot } from "@caucus/etcd/internal";
+import { printable, shellWord } from "@caucus/base";
+import { tableText, timeText } from "@caucus/cli-base";
+import type { EtcdSnapshot } from "@caucus/etcd";
 import type { BackupSummary } from "@caucus/node";
 import { acceptedLines, type Losses, type LossFlags } from "../losses.ts";
 

@@ -17,11 +17,10 @@ import {
   print,
   systemCode,
   withProgress,
-} from "@caucus/cli-base/internal";
-import { interruptible, withLeastMemory } from "@caucus/cli-base/internal/process";
-import { EtcdSnapshot, spool } from "@caucus/etcd/internal";
-import { readBackup } from "@caucus/node";
-import { isNeededToExport, modRevisionOf, saveWhole } from "@caucus/node/internal";
+} from "@caucus/cli-base";
+import { interruptible, withLeastMemory } from "@caucus/cli-base/process";
+import { EtcdSnapshot, spool } from "@caucus/etcd";
+import { isNeededToExport, modRevisionOf, readBackup, saveWhole } from "@caucus/node";
 import { type LossFlags, refusedKinds, refuseLosses } from "../losses.ts";
 import { readPassword, usage } from "../moving.ts";
 import { RowSorter, Run } from "./rows-on-disk.ts";

@@ -1,5 +1,5 @@
 /** Writes keys as `consul kv export` does, for `consul kv import`, which stops at the first that Consul refuses. */
-import { terminalText } from "@caucus/base/internal";
+import { terminalText } from "@caucus/base";
 import type { ListEntry } from "@caucus/client";
 
 /** Consul takes a key from the path of a URL, which it cleans. */

@@ -1,7 +1,7 @@
 /** Finds the format of an import, and reads it. The libraries of a format are loaded only for it. */
 import { basename } from "node:path";
 import { decodeLines } from "@caucus/base";
-import { ExitError, isObject, jsonOf } from "@caucus/cli-base/internal";
+import { ExitError, isObject, jsonOf } from "@caucus/cli-base";
 import { exactBytes, type ImportedKey, jsonWithFlags, type Unit } from "./imported-keys.ts";
 import { readKeyLines } from "./key-lines.ts";
 import { Notes } from "./notes.ts";

@@ -1,8 +1,8 @@
 /** What the readers of all formats yield, and the rules that hold for every key. */
 
 import { hash } from "node:crypto";
-import { parseU64 } from "@caucus/base/internal";
-import { ExitError, jsonOf } from "@caucus/cli-base/internal";
+import { parseU64 } from "@caucus/base";
+import { ExitError, jsonOf } from "@caucus/cli-base";
 import { VALUE_BYTES_MAX } from "@caucus/client";
 
 const KEY_BYTES_MAX = 3_900;

@@ -1,6 +1,6 @@
 /** The lines that `caucus export` writes and `caucus import` reads. Their fields are those of the API. */
-import { terminalText } from "@caucus/base/internal";
-import { isObject, jsonOf } from "@caucus/cli-base/internal";
+import { terminalText } from "@caucus/base";
+import { isObject, jsonOf } from "@caucus/cli-base";
 import type { ListEntry } from "@caucus/client";
 import { exactBytes, type ImportedKey, importedFlags, invalid } from "./imported-keys.ts";
 import { reshapedProblem } from "./store-dumps.ts";

@@ -1,6 +1,6 @@
 /** What `etcdctl get -w json` and `consul kv export` print, and what `/v1/kv/?recurse` answers. */
 import { isUtf8 } from "node:buffer";
-import { ExitError, isObject } from "@caucus/cli-base/internal";
+import { ExitError, isObject } from "@caucus/cli-base";
 import { exactBytes, type ImportedKey, importedFlags, invalid, shownKey } from "./imported-keys.ts";
 import type { Notes } from "./notes.ts";
 

@@ -1,5 +1,4 @@
-import type { MembershipPolicy } from "@caucus/kv";
-import type { Throttle } from "@caucus/kv/internal";
+import type { MembershipPolicy, Throttle } from "@caucus/kv";
 import type { Configuration, LogIndex, Term } from "@caucus/raft";
 import type { TrafficQuery } from "./load-reports.ts";
 import type { MemberSurvey } from "./member-report.ts";

@@ -1,5 +1,5 @@
 /** What clients can read of Consul's sessions and transactions. Their changes are ordinary writes. */
-import type { ConsulSession, ConsulTxn, ConsulTxnResult } from "@caucus/kv/internal";
+import type { ConsulSession, ConsulTxn, ConsulTxnResult } from "@caucus/kv";
 import type { ReadOptions } from "./request-options.ts";
 
 export interface ConsulReads {

@@ -103,7 +103,7 @@ export interface GossipService {
   /** Problems with this node's gossip, as sentences; usually empty. */
   warnings(): readonly string[];
 
-  /** @internal The share of the table of nodes, from 0 to 1, that can't be evicted. */
+  /** The share of the table of nodes, from 0 to 1, that can't be evicted. */
   tableUsage(): number;
 
   /** Counters since the node started. */

@@ -30,15 +30,15 @@ export interface ListOptions extends ReadOptions {
    * revision from being compacted. `anew`: the node first forgets its earlier counts.
    */
   readonly counts?: true | "anew" | undefined;
-  /** @internal The page is returned as `encoded`, without `entries`. */
+  /** The page is returned as `encoded`, without `entries`. */
   readonly encoding?: PageEncoding | undefined;
-  /** @internal The page ends before it has more bytes than this, or than `LIST_BYTES_MAX`, but has one record. */
+  /** The page ends before it has more bytes than this, or than `LIST_BYTES_MAX`, but has one record. */
   readonly bytesMax?: number | undefined;
-  /** @internal If the first record exceeds `bytesMax`, the page is empty instead. */
+  /** If the first record exceeds `bytesMax`, the page is empty instead. */
   readonly isStrict?: boolean | undefined;
-  /** @internal `small`: the page ends where a reader thread would be needed. `large`: it is known to need one. */
+  /** `small`: the page ends where a reader thread would be needed. `large`: it is known to need one. */
   readonly pageSize?: "small" | "large" | undefined;
-  /** @internal A page that has fewer keys, and is not the last one, is not wanted: an empty one is returned. */
+  /** A page that has fewer keys, and is not the last one, is not wanted: an empty one is returned. */
   readonly keysMin?: number | undefined;
 }
 
@@ -55,11 +55,11 @@ export interface KeyListing {
   readonly entries: readonly KeyEntry[];
   /** Where the next page begins; undefined if this is the last one. */
   readonly next: Uint8Array | undefined;
-  /** @internal Set if the key `next` did not exist at the revision, so that this may be the last page. */
+  /** Set if the key `next` did not exist at the revision, so that this may be the last page. */
   readonly isNextDead?: true;
-  /** @internal What the record `next` would add to a page; 0 if that is not known. */
+  /** What the record `next` would add to a page; 0 if that is not known. */
   readonly nextBytes?: number | undefined;
-  /** @internal What the `encoding` has made of so many keys, and bytes of keys and values. */
+  /** What the `encoding` has made of so many keys, and bytes of keys and values. */
   readonly encoded?: Readonly<{ keys: number; bytes?: number; page: unknown }> | undefined;
   /** The number of keys in the whole range, if that was asked for. */
   readonly count?: number;
@@ -82,9 +82,9 @@ export interface HistoryReading extends HistoryStatus {
   readonly revision: number;
   /** The one in force. */
   readonly policy: RetentionPolicy;
-  /** @internal Whether nobody has chosen a policy. */
+  /** Whether nobody has chosen a policy. */
   readonly isDefault?: boolean;
-  /** @internal Whether the default has fallen back to an hour, because disks are small. */
+  /** Whether the default has fallen back to an hour, because disks are small. */
   readonly isFallback?: boolean;
 }
 
@@ -149,7 +149,7 @@ export interface TaskOptions extends Omit<ReadOptions, "revision"> {
 export interface ListView {
   /** @throws CaucusError `unavailable` if the reader was too slow after a compaction */
   read<Result>(revision: number, query: (state: StateReader) => Result): Result;
-  /** @internal Those of the node. */
+  /** Those of the node. */
   readonly readers?: Readers | undefined;
   close(): void;
 }

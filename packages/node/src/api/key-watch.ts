@@ -71,7 +71,7 @@ export type SinkState = "ready" | "full" | "declined";
 
 /** Receives what a watch finds. It must not call the watch before it has returned. */
 export interface WatchSink {
-  /** @internal H104: the watch ends when a user needs its slot. */
+  /** H104: the watch ends when a user needs its slot. */
   readonly isOfStranger?: boolean;
   tell(message: WatchMessage): SinkState;
   /** Called at most once, and not after {@link KeyWatch.close}. Nothing follows. */
@@ -89,7 +89,7 @@ export interface KeyWatch {
   resume(): void;
   /** Asks for a mark, which follows once the watch has reached the node's latest revision of now. */
   mark(): void;
-  /** @internal Whether it can't reach the latest revision before an open deletion has passed its range. */
+  /** Whether it can't reach the latest revision before an open deletion has passed its range. */
   awaitsDeletion(): boolean;
   close(): void;
 }

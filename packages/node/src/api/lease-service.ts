@@ -1,5 +1,4 @@
-import type { LockListing } from "@caucus/kv";
-import type { ConsulSession } from "@caucus/kv/internal";
+import type { ConsulSession, LockListing } from "@caucus/kv";
 import type { RequestContext } from "./request-context.ts";
 
 /** What clients can do with leases, apart from the commands `grant-lease` and `end-lease`. */
@@ -25,7 +24,7 @@ export interface Leases {
 export interface LeaseOptions {
   /** Default 5,000, range 1 to 60,000. */
   readonly timeoutMs?: number | undefined;
-  /** @internal The request that this is a step of. */
+  /** The request that this is a step of. */
   readonly context?: RequestContext | undefined;
 }
 

@@ -24,7 +24,7 @@ export interface MemberReport {
   /** As in its readiness. */
   readonly warnings: readonly string[];
   readonly events: readonly MemberEvent[];
-  /** @internal Only if it was asked for, and since 0.6.0. */
+  /** Only if it was asked for, and since 0.6.0. */
   readonly traffic?: TrafficReport | undefined;
 }
 

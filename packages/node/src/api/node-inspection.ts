@@ -10,7 +10,7 @@ export interface PeerStatus {
   /** Both are absent for a member that names no zone, and is no standby. The empty text is no zone. */
   readonly zone?: string;
   readonly isStandby?: boolean;
-  /** @internal The member has all that the leader's log had so long ago. Only the leader knows. */
+  /** The member has all that the leader's log had so long ago. Only the leader knows. */
   readonly lagMs?: number | undefined;
   /** Only the leader knows this field, `matchIndex`, `lastContactMs` and `unconfirmedMs`. */
   readonly progress: "probe" | "replicate" | "snapshot" | undefined;
@@ -57,9 +57,9 @@ export interface NodeStatus {
    * How long the local disk has been busy with its oldest pending write, in ms; 0 if there is none.
    */
   readonly diskWaitMs: number;
-  /** @internal R54: for how long this node has led without being able to confirm reads, in ms. */
+  /** R54: for how long this node has led without being able to confirm reads, in ms. */
   readonly readStallMs?: number | undefined;
-  /** @internal K190: the open deletion, with the number of keys that it has deleted so far. */
+  /** K190: the open deletion, with the number of keys that it has deleted so far. */
   readonly deletion?: { readonly revision: number; readonly keys: number } | undefined;
   readonly revision: number;
   readonly history: HistoryStatus;

@@ -12,7 +12,7 @@ export interface NodeObserver {
   committed(latencyMs: number): void;
   /** Called when storage has written and fsynced a batch. */
   synced(durationMs: number): void;
-  /** @internal Called for each voter every five seconds. */
+  /** Called for each voter every five seconds. */
   measuredRoundTrip(label: number, tookMs: number): void;
 }
 
@@ -50,16 +50,16 @@ export interface NodeCounts {
   /** Whether this node leads, and refuses writes that add data because disks are full. */
   readonly isRefusingPuts: boolean;
   readonly putsRefused: number;
-  /** @internal The limit of the history's size, if somebody has chosen the retention. */
+  /** The limit of the history's size, if somebody has chosen the retention. */
   readonly chosenHistoryBytes?: number | undefined;
 }
 
 /** Counters and timings of a node that takes part in Raft, ready to be published. */
 export interface NodeMetrics {
   counts(): NodeCounts;
-  /** @internal Set by the server, which counts the calls, so that other members can ask for them. */
+  /** Set by the server, which counts the calls, so that other members can ask for them. */
   traffic?: ((query: TrafficQuery) => TrafficReport) | undefined;
-  /** @internal How full each replicated table is, from 0 to 1. */
+  /** How full each replicated table is, from 0 to 1. */
   tableRatios(): [table: string, ratio: number][];
   /** Size of the database files in bytes; 0 when nothing is stored on disk. */
   diskBytes(): Promise<number>;

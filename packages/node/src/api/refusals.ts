@@ -4,8 +4,12 @@
  * was.
  */
 import { assertNever, CaucusError } from "@caucus/base";
-import type { RefusedResult, RevisionProblem } from "@caucus/kv";
-import { isSpaceRefusal, withHigherLimit } from "@caucus/kv/internal";
+import {
+  isSpaceRefusal,
+  type RefusedResult,
+  type RevisionProblem,
+  withHigherLimit,
+} from "@caucus/kv";
 import type { ChangeOutcome, Doubt, ReadOutcome, TransferOutcome } from "@caucus/raft";
 import type { WriteDoubt, WriteRefusal, WriteReply } from "@caucus/rpc";
 import { PUTS_REFUSED } from "./disk-words.ts";

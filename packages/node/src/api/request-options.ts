@@ -42,7 +42,7 @@ export interface ReadOptions {
    * Default: no limit.
    */
   readonly maxStaleMs?: number | undefined;
-  /** @internal Only these parts of the state must be as new as the other options ask. */
+  /** Only these parts of the state must be as new as the other options ask. */
   readonly dependsOn?: ((state: PointReader) => readonly string[] | undefined) | undefined;
   /** Default 5,000, range 1 to 60,000. */
   readonly timeoutMs?: number | undefined;

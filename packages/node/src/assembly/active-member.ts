@@ -56,7 +56,6 @@ export interface ActiveMember extends ActiveMemberParts {
   readonly clocks: ClockMonitor;
   readonly leases: LeaseKeeper;
   readonly disk: DiskKeeper;
-  /** @internal */
   readonly leadership: LeaderMonitor;
   readonly firstCatchUp: FirstCatchUp;
 }

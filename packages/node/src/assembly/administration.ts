@@ -4,7 +4,7 @@
  */
 
 import { CaucusError } from "@caucus/base";
-import { readRegistryHead } from "@caucus/kv/registry";
+import { readRegistryHead } from "@caucus/kv";
 import type { LogIndex } from "@caucus/raft";
 import type { AdminReply, AdminRequest, NodeCalls } from "@caucus/rpc";
 import {

@@ -1,8 +1,13 @@
 /** The MemberApi of one node: its store without any checks, and what operators ask of it. */
 
 import { CaucusError } from "@caucus/base";
-import { listNodes, type MembershipPolicy, readMembershipPolicy } from "@caucus/kv";
-import { readThrottles, type Throttle } from "@caucus/kv/internal";
+import {
+  listNodes,
+  type MembershipPolicy,
+  readMembershipPolicy,
+  readThrottles,
+  type Throttle,
+} from "@caucus/kv";
 import type { LogIndex } from "@caucus/raft";
 import type { AdminReply, AdminRequest } from "@caucus/rpc";
 import type {
@@ -40,7 +45,6 @@ export class MemberService extends Store implements MemberApi {
   readonly administration: Administration;
   readonly #parts: MemberParts;
 
-  /** @internal */
   constructor(parts: MemberParts) {
     super(parts);
     this.#parts = parts;
@@ -135,12 +139,10 @@ export class MemberService extends Store implements MemberApi {
     return active === undefined ? [] : await surveyMembers(active);
   }
 
-  /** @internal */
   async surveyTraffic(query: TrafficQuery): Promise<readonly MemberSurvey[]> {
     return await surveyMembers(this.#parts.require(), query);
   }
 
-  /** @internal */
   throttles(): readonly Throttle[] {
     const { lifecycle, state } = this.#parts;
     return lifecycle.whyRefused() === undefined ? readThrottles(state) : [];

@@ -1,5 +1,4 @@
-import { currentRevision, readCounters } from "@caucus/kv";
-import { readConsulHead, retentionInForce } from "@caucus/kv/internal";
+import { currentRevision, readConsulHead, readCounters, retentionInForce } from "@caucus/kv";
 import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
 import type { MemberReport } from "../api/member-report.ts";
 import type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "../api/node-metrics.ts";
@@ -20,7 +19,6 @@ type ReportedMember = Pick<ActiveMember, "events" | "raft" | "state"> &
 
 /** Gathers the counters of Raft, rpc and storage. */
 export class NodeMeter implements NodeMetrics {
-  /** @internal */
   traffic: NodeMetrics["traffic"];
   readonly #node: ConnectedNode;
   #measuring: Promise<number> | undefined;
@@ -62,7 +60,6 @@ export class NodeMeter implements NodeMetrics {
     };
   }
 
-  /** @internal */
   tableRatios(): [table: string, ratio: number][] {
     const { active } = this.#node.lifecycle;
     return Object.entries(active ? tableUsageOf(active) : {}).map(([table, [used, max]]) => [
@@ -94,7 +91,6 @@ export class NodeMeter implements NodeMetrics {
     this.#observer?.committed(latencyMs);
   }
 
-  /** @internal */
   measuredRoundTrip(label: number, tookMs: number): void {
     this.#observer?.measuredRoundTrip?.(label, tookMs);
   }

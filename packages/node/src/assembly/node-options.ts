@@ -9,8 +9,7 @@ import {
   rangeText,
   silentLogger,
 } from "@caucus/base";
-import { KNOWN_STATE_LEVEL } from "@caucus/kv";
-import { type Placement, zoneProblem } from "@caucus/kv/internal";
+import { KNOWN_STATE_LEVEL, type Placement, zoneProblem } from "@caucus/kv";
 import {
   MEMBERS_MAX,
   type RaftConfig,
@@ -63,13 +62,13 @@ export interface NodeOptions extends Partially<NodeLimits> {
    * `join`). The node with the lowest label creates it. At most 64. Default: create none.
    */
   readonly bootstrapExpect?: number | undefined;
-  /** @internal N263: why this node must not help to create a cluster now, if there is a reason. */
+  /** N263: why this node must not help to create a cluster now, if there is a reason. */
   readonly objectionToNewCluster?: (() => Promise<string | undefined>) | undefined;
   /** Names what can fail together with this node. Autopilot spreads the voters over zones. Default: none. */
   readonly zone?: string | undefined;
   /** The node has all data, but never votes or creates a cluster. Default false. */
   readonly standby?: boolean | undefined;
-  /** @internal The shortest pause between two hand-overs of limping leaders, for simulations. */
+  /** The shortest pause between two hand-overs of limping leaders, for simulations. */
   readonly handOverPauseMs?: number | undefined;
   /** Default: {@link AUTOPILOT_OPTIONS}. */
   readonly autopilot?: Partially<AutopilotConfig> | undefined;
@@ -90,7 +89,7 @@ export interface NodeOptions extends Partially<NodeLimits> {
    * a lower level the node behaves like an older build, which simulations need.
    */
   readonly stateLevel?: number | undefined;
-  /** @internal N260: the node keeps its cluster from rising above this level, but accepts a higher one. */
+  /** N260: the node keeps its cluster from rising above this level, but accepts a higher one. */
   readonly heldLevel?: number | undefined;
   /**
    * Whether this node, when it leads, makes its cluster refuse writes without a principal, for good.
@@ -110,11 +109,8 @@ export interface NodeConfig extends NodeLimits {
   readonly join: readonly string[];
   readonly bootstrap: boolean;
   readonly bootstrapExpect: number | undefined;
-  /** @internal */
   readonly objectionToNewCluster?: NodeOptions["objectionToNewCluster"];
-  /** @internal */
   readonly placement?: Placement | undefined;
-  /** @internal */
   readonly handOverPauseMs?: number | undefined;
   readonly autopilot: AutopilotLimits;
   readonly raft: RaftConfig;
@@ -124,7 +120,6 @@ export interface NodeConfig extends NodeLimits {
   readonly logger: Logger;
   readonly version: string;
   readonly stateLevel: number;
-  /** @internal */
   readonly heldLevel?: number | undefined;
   readonly requiresAuth: boolean;
 }

@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { CaucusError } from "@caucus/base";
-import { noteLag } from "@caucus/base/internal";
+import { CaucusError, noteLag } from "@caucus/base";
 import { describeUnknownLevel, readStateLevel } from "@caucus/kv";
 import { type OpenedStorage, openMemoryStorage, openStorage } from "@caucus/storage";
 import { GrpcNodeRpc } from "../runtime/node-rpc.ts";

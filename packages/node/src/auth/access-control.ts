@@ -4,16 +4,19 @@ import {
   type AuthTable,
   type AuthView,
   type Command,
+  deadKeptMs,
+  hasEtcdUsers,
   listAuthRecords,
   type Principal,
   type RecordIn,
   readAuthRecord,
+  readAuthUsage,
   readCounters,
   type StateCounters,
   type StateReader,
+  subjectsOfRights,
   type TokenRecord,
 } from "@caucus/kv";
-import { deadKeptMs, hasEtcdUsers, readAuthUsage, subjectsOfRights } from "@caucus/kv/internal";
 import type { KeyValues, WriteResult } from "../api/key-values.ts";
 import type { Leases } from "../api/lease-service.ts";
 import type { ReadOptions } from "../api/request-options.ts";
@@ -35,11 +38,9 @@ const STEADY_MS = { least: 30_000, most: 86_400_000 } as const;
 export interface AccessControlParts extends Pick<NodeContext, "clock" | "signal" | "sleep"> {
   readonly state: StateReader;
   readonly service: KeyValues & Leases;
-  /** @internal */
   readonly storeParts: StoreParts;
   /** The time that the voters' clocks agree on, in ms since the epoch; 0 if they do not. */
   readonly agreedDateMs: () => number;
-  /** @internal */
   readonly logger?: Logger;
 }
 
@@ -47,11 +48,10 @@ export interface AccessControlParts extends Pick<NodeContext, "clock" | "signal"
 export class AccessControl {
   /** Checks no rights. */
   readonly service: KeyValues & Leases;
-  /** @internal For the store of each caller. */
+  /** For the store of each caller. */
   readonly storeParts: StoreParts;
   readonly holds: Holds;
   readonly meters: UserMeters;
-  /** @internal */
   readonly expiring: ExpiringCredentials = new ExpiringCredentials(() => this.view());
   readonly #parts: AccessControlParts;
   /** When this node last recorded the use of each token. */
@@ -106,12 +106,12 @@ export class AccessControl {
     return Math.floor(Math.max(clock.wallMs(), this.#latest().dateMs));
   }
 
-  /** @internal N320: the date without recent jumps ahead. Call this often, so that they are noticed. */
+  /** N320: the date without recent jumps ahead. Call this often, so that they are noticed. */
   trustedDateMs(): number {
     return this.#jumps.look(this.dateMs(), this.#parts.clock.monotonicMs()).trustedMs;
   }
 
-  /** @internal N320: the date by which expired records may be deleted; 0 until it has run steadily for long enough. */
+  /** N320: the date by which expired records may be deleted; 0 until it has run steadily for long enough. */
   deletionDateMs(): number {
     const { clock, state } = this.#parts;
     const { steadyMs, trustedMs } = this.#jumps.look(this.dateMs(), clock.monotonicMs());
@@ -151,7 +151,7 @@ export class AccessControl {
     return shared;
   }
 
-  /** @internal N102: a read that waits only until the principal's rights are at most this old. */
+  /** N102: a read that waits only until the principal's rights are at most this old. */
   rightsWithin(principal: Principal, maxStaleMs: number): ReadOptions {
     const consistency = maxStaleMs === 0 ? "linearizable" : "local";
     return { consistency, maxStaleMs, dependsOn: () => subjectsOfRights(this.view(), principal) };

@@ -1,5 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import { type AclRecord, isOrphan } from "@caucus/kv/internal";
+import { type AclRecord, isOrphan } from "@caucus/kv";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { AccessControl } from "./access-control.ts";
 

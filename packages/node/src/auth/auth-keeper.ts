@@ -1,12 +1,14 @@
 import { CaucusError } from "@caucus/base";
 import {
   type Command,
+  deadKeptMs,
   findLapsedClaims,
+  findLapsedSessions,
+  readAuthUsage,
   readStateLevel,
   STATE_LEVEL,
   type TokenRecord,
 } from "@caucus/kv";
-import { deadKeptMs, findLapsedSessions, readAuthUsage } from "@caucus/kv/internal";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { AccessControl } from "./access-control.ts";
 

@@ -42,9 +42,9 @@ export class CheckedCaller implements Caller {
   /** Is told of each refusal for lack of a credential, a right or room within a limit. */
   readonly refused: (error: CaucusError) => void;
   used: ((use: KeyUse) => void) | undefined;
-  /** @internal Called whenever one of its open streams is judged, and may go on. */
+  /** Called whenever one of its open streams is judged, and may go on. */
   held: ((access: AccessControl, caller: CheckedCaller) => void) | undefined;
-  /** @internal The call that it was made for, so that `held` need not be a closure. */
+  /** The call that it was made for, so that `held` need not be a closure. */
   origin: object | undefined;
   readonly #access: AccessControl;
   readonly #credential: Credential;
@@ -82,17 +82,17 @@ export class CheckedCaller implements Caller {
     return this.principal !== undefined && this.principal.kind !== "root";
   }
 
-  /** @internal H104: false for strangers and guests. */
+  /** H104: false for strangers and guests. */
   get isUser(): boolean {
     return standingOf(this) === "user";
   }
 
-  /** @internal By what this node has applied now; undefined without a valid credential. */
+  /** By what this node has applied now; undefined without a valid credential. */
   currentPermissions(): Permissions | undefined {
     return this.principal && permissionsOf(this.#access.view(), this.principal);
   }
 
-  /** @internal N102: makes a local read wait unless the permissions on this node are recent. */
+  /** N102: makes a local read wait unless the permissions on this node are recent. */
   withRecentPermissions(options: ReadOptions): ReadOptions {
     const { principal } = this;
     if (options.consistency !== "local" || principal === undefined || !this.isRevocable)

@@ -45,7 +45,6 @@ export class ExpiringCredentials {
     this.#view = view;
   }
 
-  /** @internal */
   get isEmpty(): boolean {
     return this.#entries.size === 0;
   }

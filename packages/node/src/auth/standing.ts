@@ -1,4 +1,4 @@
-import { type AclRights, ANONYMOUS } from "@caucus/kv/internal";
+import { type AclRights, ANONYMOUS } from "@caucus/kv";
 import type { Caller } from "../api/caller.ts";
 
 /**

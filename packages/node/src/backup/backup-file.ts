@@ -1,6 +1,6 @@
 import { createReadStream } from "node:fs";
 import { CaucusError } from "@caucus/base";
-import { saveWhole } from "@caucus/base/internal/files";
+import { saveWhole } from "@caucus/base/private-files";
 import { readOrigins, type StateRecord } from "@caucus/kv";
 import { type BackupSummary, readBackup, readManifest } from "./read-backup.ts";
 

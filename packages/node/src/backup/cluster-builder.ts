@@ -3,6 +3,8 @@
 import { randomBytes } from "node:crypto";
 import { promisify } from "node:util";
 import {
+  finishSlice,
+  openDeletion,
   PendingState,
   readCounters,
   restoreState,
@@ -11,13 +13,8 @@ import {
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "@caucus/kv";
-import { finishSlice, openDeletion } from "@caucus/kv/internal";
-import {
-  EMPTY_CONFIGURATION,
-  encodeConfiguration,
-  type LogBatch,
-  type SnapshotMeta,
-} from "@caucus/raft";
+import { EMPTY_CONFIGURATION, type LogBatch, type SnapshotMeta } from "@caucus/raft";
+import { encodeConfiguration } from "@caucus/raft/internal";
 import type { OpenedStorage } from "@caucus/storage";
 
 /**

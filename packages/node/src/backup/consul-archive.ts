@@ -2,8 +2,7 @@
 import { createHash, hash } from "node:crypto";
 import { pipeline, Readable } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
-import { CaucusError, DecodeError } from "@caucus/base";
-import { peek, SIGNATURE_BYTES } from "@caucus/base/internal";
+import { CaucusError, DecodeError, peek, SIGNATURE_BYTES } from "@caucus/base";
 import type { BackupManifest } from "./backup-format.ts";
 
 type Bytes = AsyncIterable<Uint8Array>;

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { crc32, DecodeError } from "@caucus/base";
-import { otherThanBinary, SIGNATURE_BYTES } from "@caucus/base/internal";
+import { crc32, DecodeError, otherThanBinary, SIGNATURE_BYTES } from "@caucus/base";
 import { NewerFormatError, SNAPSHOT_CHUNK_BYTES_MAX } from "@caucus/kv";
 import {
   CHECKSUM_BYTES,

@@ -2,8 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
-import { BACKUP_PAGE_RECORDS, digestedBytes, LIST_BYTES_MAX } from "@caucus/kv";
-import { completeRevision } from "@caucus/kv/internal";
+import { BACKUP_PAGE_RECORDS, completeRevision, digestedBytes, LIST_BYTES_MAX } from "@caucus/kv";
 import type { DigestRequest } from "../admin/admin-reports.ts";
 import { readList } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";

@@ -33,7 +33,7 @@ export interface NodeBackupsParts extends NodeContext, Pick<WitnessParts, "activ
 }
 
 interface BackupOptions extends Pick<ReadOptions, "consistency" | "timeoutMs"> {
-  /** @internal The request that asks for the backup. */
+  /** The request that asks for the backup. */
   readonly context?: ReadOptions["context"];
 }
 

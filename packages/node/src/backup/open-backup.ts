@@ -1,6 +1,5 @@
 /** Reads the keys and the history of a backup, without a cluster. */
-import type { KeyRange, StateReader } from "@caucus/kv";
-import { isNeededToRead } from "@caucus/kv/internal";
+import { isNeededToRead, type KeyRange, type StateReader } from "@caucus/kv";
 import { openStorage } from "@caucus/storage";
 import { ClusterBuilder } from "./cluster-builder.ts";
 import { type BackupSummary, readBackup } from "./read-backup.ts";

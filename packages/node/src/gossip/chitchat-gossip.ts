@@ -128,7 +128,6 @@ export class ChitchatGossip implements GossipService {
     ];
   }
 
-  /** @internal */
   tableUsage(): number {
     return this.#chitchat.tableUsage();
   }

@@ -5,7 +5,6 @@ import { isMemberAdvertised, readIdentity, SERVES_KEY } from "./advertisement.ts
 /** Peers of 0.5.0 offer a dead node for 12 hours. This covers a start every 3 s for that long. */
 export const FORGOTTEN_NODES_MAX = 16_384;
 
-/** @internal */
 export const RETENTION_POLICY: NonNullable<ChitchatOptions["retention"]> = {
   shortGraceMs: 15 * 60_000,
   anchorOf(node) {

@@ -27,7 +27,7 @@ export interface Approvals {
 }
 
 export interface ImportOptions extends Approvals {
-  /** @internal The state level of the copy. Default: the newest. */
+  /** The state level of the copy. Default: the newest. */
   readonly level?: number | undefined;
   readonly signal: AbortSignal;
   onProgress(step: "checked" | "copied" | "compared", keys: number, total: number): void;

@@ -6,15 +6,16 @@ import {
   digestedBytes,
   getRecord,
   ImportedState,
+  importCommand,
   KEY_BYTES_MAX,
   type KeyRecord,
   KNOWN_STATE_LEVEL,
   LEASE_TTL_MIN_MS,
   PendingState,
+  type RegistryCommand,
   type RetentionPolicy,
+  readRegistryHead,
 } from "@caucus/kv";
-import { importCommand } from "@caucus/kv/internal";
-import { type RegistryCommand, readRegistryHead } from "@caucus/kv/registry";
 import type { OpenedStorage } from "@caucus/storage";
 import { ClusterBuilder, type NewCluster } from "../backup/cluster-builder.ts";
 import { keyName, Problems } from "./problems.ts";
@@ -30,7 +31,7 @@ export interface SourceRights {
   readonly records: readonly AuthRecord[];
   /** Whether the source may keep clients out. The directory then starts only with a secret. */
   readonly isGuarded?: boolean;
-  /** @internal How much history the source keeps, if it is known to compact by itself. */
+  /** How much history the source keeps, if it is known to compact by itself. */
   readonly retention?: RetentionPolicy | undefined;
 }
 

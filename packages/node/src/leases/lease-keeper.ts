@@ -13,23 +13,21 @@ import {
   changeOfLease,
   encodeCommand,
   type GrantedLease,
+  hasEndedWithKey,
   type LeaderStamps,
   type LeaseCheckpoint,
   type LeaseRecord,
   listLeases,
+  mustEndLater,
   readAppliedPosition,
   readCounters,
   readLease,
   STATE_LEVEL,
   type StateChange,
-  wrapCommand,
-} from "@caucus/kv";
-import {
-  hasEndedWithKey,
-  mustEndLater,
   subjectOfLeaseTime,
   subjectsOfLease,
-} from "@caucus/kv/internal";
+  wrapCommand,
+} from "@caucus/kv";
 import type { LogIndex, ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft";
 import { replyError } from "../api/refusals.ts";
 import type { UnappliedEntries } from "../replica/unapplied-entries.ts";
@@ -185,7 +183,7 @@ export class LeaseKeeper {
   }
 
   /**
-   * @internal Like {@link renew}, but `gather` gets a promise for each lease, and must handle all. With
+   * Like {@link renew}, but `gather` gets a promise for each lease, and must handle all. With
    * `bound`, the request itself has shown that this node leads, and no member has committed more (R50).
    */
   async renewEach<Answer>(

@@ -11,7 +11,7 @@ import {
   type StateReader,
   type StateStore,
 } from "@caucus/kv";
-import type { Loadable } from "@caucus/storage/internal";
+import type { Loadable } from "@caucus/storage";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { refuseIfStopping } from "../runtime/readers.ts";
 

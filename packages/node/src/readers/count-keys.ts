@@ -1,5 +1,4 @@
-import type { KeyRange, StateReader } from "@caucus/kv";
-import { KeyCounts } from "@caucus/kv/internal";
+import { KeyCounts, type KeyRange, type StateReader } from "@caucus/kv";
 import { checkRevision } from "../replica/state-reads.ts";
 import type { ReadTask } from "../runtime/readers.ts";
 

@@ -1,5 +1,4 @@
-import { type KeyRange, keyAfter, type StateReader } from "@caucus/kv";
-import { findPage, isBeingDeleted } from "@caucus/kv/internal";
+import { findPage, isBeingDeleted, type KeyRange, keyAfter, type StateReader } from "@caucus/kv";
 import { checkRevision } from "../replica/state-reads.ts";
 import type { ReadTask } from "../runtime/readers.ts";
 

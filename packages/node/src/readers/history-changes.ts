@@ -1,14 +1,6 @@
 /** Reads when keys were changed, and by whom: of a member's state, or of a backup. */
 import { CaucusError } from "@caucus/base";
 import {
-  type KeyEvent,
-  type KeyRange,
-  oldestRevision,
-  readCounters,
-  STATE_LEVEL,
-  type StateReader,
-} from "@caucus/kv";
-import {
   checkPassed,
   type DatedRevision,
   decodeStamp,
@@ -16,11 +8,17 @@ import {
   eventRows,
   eventsIn,
   isInside,
+  type KeyEvent,
+  type KeyRange,
   nextChange,
+  oldestRevision,
+  readCounters,
   readLastUndated,
   revisionsAround,
+  STATE_LEVEL,
+  type StateReader,
   unguarded,
-} from "@caucus/kv/internal";
+} from "@caucus/kv";
 import { checkRevision } from "../replica/state-reads.ts";
 import type { ReadTask } from "../runtime/readers.ts";
 

@@ -1,13 +1,16 @@
 /** N221: a small page of a list is read at once, and a larger one on a reader thread. */
 import {
+  checkPassed,
   currentRevision,
+  entriesOf,
+  type FoundPage,
+  findPage,
   type KeyRange,
   LIST_BYTES_MAX,
   type ListQuery,
   type StateReader,
 } from "@caucus/kv";
-import { checkPassed, entriesOf, type FoundPage, findPage } from "@caucus/kv/internal";
-import type { Loadable } from "@caucus/storage/internal";
+import type { Loadable } from "@caucus/storage";
 import type { KeyListing, ListOptions } from "../api/key-values.ts";
 import { checkRevision, type Guard } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";

@@ -1,6 +1,5 @@
 import { type Steps, takeSteps } from "@caucus/base";
-import type { KeyRange, StateReader } from "@caucus/kv";
-import { estimateDeletion, SpaceMeter } from "@caucus/kv/internal";
+import { estimateDeletion, type KeyRange, SpaceMeter, type StateReader } from "@caucus/kv";
 import type { ReadTask } from "../runtime/readers.ts";
 
 /** In `heldBytes`: some hundred keys. */

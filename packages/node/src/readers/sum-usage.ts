@@ -1,6 +1,5 @@
 import { encodeUtf8 } from "@caucus/base";
-import { prefixEnd } from "@caucus/kv";
-import { visitRecordSizes } from "@caucus/kv/internal";
+import { prefixEnd, visitRecordSizes } from "@caucus/kv";
 import { folderEnd, keyText } from "../api/load-folders.ts";
 import type { KeyUsage, UsageQuery, UsageRow } from "../api/load-reports.ts";
 import type { ReadTask } from "../runtime/readers.ts";

@@ -5,10 +5,10 @@ import {
   type AppliedEntry,
   type Configuration,
   EMPTY_CONFIGURATION,
-  encodeConfiguration,
   type SnapshotInstall,
   type SnapshotMeta,
 } from "@caucus/raft";
+import { encodeConfiguration } from "@caucus/raft/internal";
 import { DeferredJournal, MemoryStorage, StorageImage } from "@caucus/storage";
 import { KvStateMachine } from "./kv-state-machine.ts";
 

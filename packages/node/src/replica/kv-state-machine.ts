@@ -15,7 +15,10 @@ import {
   beginApply,
   type CommandResult,
   changesOfLeases,
+  changesRegistry,
+  completeRevision,
   describeUnknownLevel,
+  historyAhead,
   isEnvelope,
   KNOWN_STATE_LEVEL,
   PendingState,
@@ -24,11 +27,10 @@ import {
   SnapshotChunkReader,
   type StateChange,
   type StateStore,
+  THRESHOLDS,
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "@caucus/kv";
-import { completeRevision, historyAhead, THRESHOLDS } from "@caucus/kv/internal";
-import { changesRegistry } from "@caucus/kv/registry";
 import type {
   AppliedEntry,
   Entry,
@@ -62,7 +64,7 @@ export interface StateMachineOptions {
   readonly onUnknownLevel?: (error: CaucusError) => void;
   /** Asked before a batch makes the store `next`. If false, the entries are applied again later. */
   readonly mayWrite?: (next: PointReader) => boolean;
-  /** @internal N187: asked before a batch compacts the history up to `revision`, and again until it is true. */
+  /** N187: asked before a batch compacts the history up to `revision`, and again until it is true. */
   readonly mayCompact?: (revision: number) => boolean;
   /**
    * Called with the changes of each batch of entries, once the store has them; not called when a

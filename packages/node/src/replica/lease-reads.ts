@@ -2,13 +2,15 @@
 import { CaucusError } from "@caucus/base";
 import {
   currentRevision,
+  hasEndedWithKey,
   keysOfLease,
   leaseEndedBy,
+  leaseIdProblem,
   listLeases,
   readLease,
   type StateReader,
+  unguarded,
 } from "@caucus/kv";
-import { hasEndedWithKey, leaseIdProblem, unguarded } from "@caucus/kv/internal";
 import type { LeaseIds, LeaseKeys, LeaseListing, LeaseReading } from "../api/lease-service.ts";
 
 /** @throws CaucusError `invalid_argument` */

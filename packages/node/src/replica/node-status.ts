@@ -1,7 +1,13 @@
 /** Computes the status of a node, and whether it is ready, from one view of its state. */
 
-import { currentRevision, readLevelReports, readStateLevel, type StateReader } from "@caucus/kv";
-import { openDeletion, readPlacements } from "@caucus/kv/internal";
+import {
+  currentRevision,
+  openDeletion,
+  readLevelReports,
+  readPlacements,
+  readStateLevel,
+  type StateReader,
+} from "@caucus/kv";
 import {
   type ClusterId,
   type Configuration,

@@ -58,9 +58,7 @@ export interface RaftMemberParts
 export class RaftMember {
   readonly cluster: ClusterId;
   readonly driver: RaftDriver<CommandResult>;
-  /** @internal */
   readonly unapplied: UnappliedEntries;
-  /** @internal */
   readonly results: AppliedResults<CommandResult>;
   readonly electionTimeoutMs: number;
   readonly #self: Member;
@@ -124,7 +122,7 @@ export class RaftMember {
   }
 
   /**
-   * @internal R50: the index that stands in for a round of heartbeats, when the leader serves a request of
+   * R50: the index that stands in for a round of heartbeats, when the leader serves a request of
    * that member. Undefined if it takes the round, also because `unapplied` has not got so far.
    */
   boundFor({ key, term }: { readonly key: MemberKey; readonly term: Term }): LogIndex | undefined {

@@ -1,26 +1,24 @@
 /** Reads keys from a state, now or at an earlier revision, and checks what the caller asks for. */
 import { CaucusError } from "@caucus/base";
-import type { KeyRange } from "@caucus/kv";
 import {
+  canRetentionFallBack,
   currentRevision,
   DEFAULT_RETENTION,
+  GuardedReader,
   getRecord,
   getRecordAt,
+  type KeyRange,
+  keyProblem,
   listRecords,
   OLD_KEY_BYTES_MAX,
   oldestRevision,
   type PointReader,
   readCounters,
+  retentionInForce,
   revisionProblem,
   type StateReader,
-} from "@caucus/kv";
-import {
-  canRetentionFallBack,
-  GuardedReader,
-  keyProblem,
-  retentionInForce,
   stateBefore,
-} from "@caucus/kv/internal";
+} from "@caucus/kv";
 import type {
   HistoryReading,
   HistoryStatus,

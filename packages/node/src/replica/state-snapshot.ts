@@ -17,14 +17,13 @@ import {
   type StateSnapshot,
 } from "@caucus/kv";
 import {
-  decodeConfiguration,
   EMPTY_CONFIGURATION,
-  encodeConfiguration,
   type SnapshotInstall,
   type SnapshotMeta,
   type SnapshotReceiver,
   type SnapshotSource,
 } from "@caucus/raft";
+import { decodeConfiguration, encodeConfiguration } from "@caucus/raft/internal";
 
 /** The position and the configuration of a state. Throws DecodeError if they can't be read. */
 export function readMeta(reader: PointReader): SnapshotMeta {

@@ -1,6 +1,12 @@
 import { DecodeError } from "@caucus/base";
-import { decodeCommand, openEnvelope, type PointReader, readAppliedPosition } from "@caucus/kv";
-import { type Subjects, subjectsOfCommand } from "@caucus/kv/internal";
+import {
+  decodeCommand,
+  openEnvelope,
+  type PointReader,
+  readAppliedPosition,
+  type Subjects,
+  subjectsOfCommand,
+} from "@caucus/kv";
 import type { Entry, LogIndex, RaftDriver, ReadOutcome, Term } from "@caucus/raft";
 
 /** How much of the log one step scans. */

@@ -1,27 +1,25 @@
 /** K132: Consul's sessions and transactions, as far as one client may read them. */
 import { assert, CaucusError } from "@caucus/base";
 import {
-  keysOfLease,
-  mayKnowLeasedKey,
-  type Permissions,
-  requiredPermissions,
-  type StateReader,
-} from "@caucus/kv";
-import {
   type ConsulTxn,
   type ConsulTxnResult,
   isSessionId,
+  keysOfLease,
   leaseOfSession,
   listConsulSessions,
+  mayKnowLeasedKey,
   ofAcl,
   onlyReads,
+  type Permissions,
   readConsulHead,
   readConsulSession,
   readConsulTxn,
+  requiredPermissions,
   type SessionLease,
+  type StateReader,
   sessionsAfter,
   unguarded,
-} from "@caucus/kv/internal";
+} from "@caucus/kv";
 import type {
   ConsulReads,
   ConsulSessionListing,

@@ -3,17 +3,15 @@ import { assertNever, CaucusError } from "@caucus/base";
 import {
   type Command,
   currentRevision,
-  type ExecutedResult,
-  readStateLevel,
-  STATE_LEVEL,
-} from "@caucus/kv";
-import {
   type Deferral,
+  type ExecutedResult,
   mayBeSliced,
+  readStateLevel,
   resultOfDeletion,
   type Slicing,
+  STATE_LEVEL,
   THRESHOLDS,
-} from "@caucus/kv/internal";
+} from "@caucus/kv";
 import type { RequestContext } from "../api/request-context.ts";
 import { MEASURE_DELETION } from "../readers/measure-deletion.ts";
 import type { NodeContext } from "../runtime/node-context.ts";

@@ -1,8 +1,6 @@
 /** N350: the requests that wait until a deletion has passed their keys. They leave room for all others. */
-import { CaucusError } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
-import { currentRevision } from "@caucus/kv";
-import { type Deferral, deletionIn } from "@caucus/kv/internal";
+import { CaucusError, MEMORY } from "@caucus/base";
+import { currentRevision, type Deferral, deletionIn } from "@caucus/kv";
 import type { Deadline } from "../runtime/deadlines.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 

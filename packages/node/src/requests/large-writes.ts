@@ -4,8 +4,7 @@
  * writes entered it at once, every small write would have to wait for the megabytes ahead of it.
  */
 
-import type { Clock } from "@caucus/base";
-import { MEMORY, Semaphore } from "@caucus/base/internal";
+import { type Clock, MEMORY, Semaphore } from "@caucus/base";
 import type { RequestContext } from "../api/request-context.ts";
 import type { LeaderRouting, Route } from "../replica/leader-routing.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";

@@ -1,8 +1,13 @@
 /** The course of every read: permission, validation, memory, barrier, turn, deletion, query, and the permission again. */
 
 import { CaucusError } from "@caucus/base";
-import type { KeyRange, RequiredPermission, StateReader } from "@caucus/kv";
-import { type Deferral, DeletionInTheWay } from "@caucus/kv/internal";
+import {
+  type Deferral,
+  DeletionInTheWay,
+  type KeyRange,
+  type RequiredPermission,
+  type StateReader,
+} from "@caucus/kv";
 import { contextOf, type RequestContext } from "../api/request-context.ts";
 import type { ReadOptions } from "../api/request-options.ts";
 import { GUARD, GUARD_BEFORE, type Guard } from "../replica/state-reads.ts";

@@ -4,10 +4,12 @@ import {
   type KeyOperation,
   type KeySelection,
   listRecords,
+  partsWithin,
   prefixEnd,
+  type RestrictedTxn,
   type StateReader,
+  valueBytesOf,
 } from "@caucus/kv";
-import { partsWithin, type RestrictedTxn, valueBytesOf } from "@caucus/kv/internal";
 import { LIST_LIMIT_MAX } from "../replica/state-reads.ts";
 
 /** After this many ranges, or a full page, looking costs more than reserving the most. */

@@ -1,4 +1,4 @@
-import { readConsulHead } from "@caucus/kv/internal";
+import { readConsulHead } from "@caucus/kv";
 import type { NodeContext } from "../runtime/node-context.ts";
 
 /** The blocking queries that wait for a change of Consul's sessions. */

@@ -3,7 +3,9 @@
  * needs and its query; `read-path.ts` and `write-path.ts` have the course that all calls take.
  */
 import {
+  checkPassed,
   claimRange,
+  covers,
   currentRevision,
   type KeyRange,
   type LockListing,
@@ -26,7 +28,6 @@ import {
   type Txn,
   toHave,
 } from "@caucus/kv";
-import { checkPassed, covers } from "@caucus/kv/internal";
 import type { ConsulReads } from "../api/consul-reads.ts";
 import type {
   HistoryReading,
@@ -85,7 +86,7 @@ export interface StoreParts extends Omit<ConsulReadsParts, "require">, OldValues
   /** Resolves with the lease's time to live in ms; 0 if it does not exist. */
   readonly renew: (lease: bigint, deadlineMs: number) => Promise<number>;
   readonly remainingMs: (lease: bigint) => Promise<number>;
-  /** @internal See `DiskOrders`. */
+  /** See `DiskOrders`. */
   readonly isHistoryTooLarge?: () => boolean;
 }
 
@@ -95,7 +96,6 @@ export class Store implements KeyValues, Leases {
   readonly #authorizer: Authorizer | undefined;
   readonly #oldValues: OldValues | undefined;
 
-  /** @internal */
   constructor(parts: StoreParts, authorizer?: Authorizer) {
     this.#oldValues = OldValues.of(parts, authorizer);
     this.write = writerOf(parts, authorizer, this.#oldValues);

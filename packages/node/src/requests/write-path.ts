@@ -5,10 +5,10 @@ import {
   type Command,
   encodeCommand,
   encodePrincipal,
+  encodeSliced,
   newerContentOf,
   requiredPermissions,
 } from "@caucus/kv";
-import { encodeSliced } from "@caucus/kv/internal";
 import type { KeyValues } from "../api/key-values.ts";
 import { contextOf, UNFINISHED } from "../api/request-context.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
@@ -29,7 +29,7 @@ export interface WriterParts extends Pick<NodeContext, "deadlines">, DeferredWri
     /** Names the nodes that keep the state level from rising. */
     readonly autopilot: { upgrade(): readonly string[] };
   };
-  /** @internal Adds to a `disk_full` error what fills the disks. Never rejects. */
+  /** Adds to a `disk_full` error what fills the disks. Never rejects. */
   readonly explainFullDisk?: (error: CaucusError) => Promise<CaucusError>;
 }
 

@@ -5,8 +5,13 @@
  */
 
 import { assertNever, type CaucusError } from "@caucus/base";
-import { type CommandResult, decodeResult, type ExecutedResult, encodeResult } from "@caucus/kv";
-import type { Deferral } from "@caucus/kv/internal";
+import {
+  type CommandResult,
+  type Deferral,
+  decodeResult,
+  type ExecutedResult,
+  encodeResult,
+} from "@caucus/kv";
 import type { LogIndex, ProposalOutcome, Term } from "@caucus/raft";
 import type { ForwardedReply, WriteReply } from "@caucus/rpc";
 import { commandError, type FailedReply, replyError } from "../api/refusals.ts";

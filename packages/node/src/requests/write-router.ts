@@ -6,8 +6,7 @@
  * K36: a forwarded write is proposed only if this node can apply it.
  */
 
-import { assertNever, CaucusError, type ErrorCode } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
+import { assertNever, CaucusError, type ErrorCode, MEMORY } from "@caucus/base";
 import {
   type CommandResult,
   encodedCommandProblem,

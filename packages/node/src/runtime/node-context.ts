@@ -1,6 +1,5 @@
 import type { Clock, Logger } from "@caucus/base";
-import type { StateStore } from "@caucus/kv";
-import type { Placement } from "@caucus/kv/internal";
+import type { Placement, StateStore } from "@caucus/kv";
 import type { Member } from "@caucus/raft";
 import type { NodeCalls } from "@caucus/rpc";
 import type { IdentityStore } from "@caucus/storage";
@@ -20,10 +19,10 @@ export interface NodeContext {
   readonly state: StateStore;
   /** The newest state level that this node accepts. */
   readonly stateLevel: number;
-  /** @internal The level above which this node does not let its cluster rise. */
+  /** The level above which this node does not let its cluster rise. */
   readonly heldLevel?: number | undefined;
   readonly deadlines: Deadlines;
-  /** @internal Undefined if the node names no zone, and is no standby. */
+  /** Undefined if the node names no zone, and is no standby. */
   readonly placement?: Placement | undefined;
   readonly stalls: StallMonitor;
   readonly slices: TimeSlices;

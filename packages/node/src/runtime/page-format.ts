@@ -1,5 +1,5 @@
 import type { KeyEntry } from "@caucus/kv";
-import type { Loadable } from "@caucus/storage/internal";
+import type { Loadable } from "@caucus/storage";
 
 /**
  * Turns a page of a list into what an API sends, on the thread that has read it. It must be the export

@@ -1,8 +1,13 @@
 /** N220: runs the steps of a long read on a reader thread, or else in turns of the event loop. */
 import { CaucusError } from "@caucus/base";
-import type { KeyRange, StateReader } from "@caucus/kv";
-import { completeRevision, deletionIn, openDeletion } from "@caucus/kv/internal";
-import type { Loadable, ReaderJob, ReaderThreads } from "@caucus/storage/internal";
+import {
+  completeRevision,
+  deletionIn,
+  type KeyRange,
+  openDeletion,
+  type StateReader,
+} from "@caucus/kv";
+import type { Loadable, ReaderJob, ReaderThreads } from "@caucus/storage";
 import type { TimeSlices } from "./time-slices.ts";
 
 /**

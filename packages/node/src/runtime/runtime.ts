@@ -16,7 +16,7 @@ export interface Runtime {
   /** Calls `run` every `everyMs` until the returned function is called. */
   repeat(everyMs: number, run: () => void): () => void;
   /**
-   * @internal The processor time of the process so far, and the time for which its event loop has had work.
+   * The processor time of the process so far, and the time for which its event loop has had work.
    * Without them, load can't be told from starvation, and a leader that limps does not hand over.
    */
   readonly processorUse?:

@@ -119,7 +119,7 @@ export class TimeSlices {
     return waiting;
   }
 
-  /** @internal For how long one piece of long work or of events should run now, in ms. */
+  /** For how long one piece of long work or of events should run now, in ms. */
   get bulkMs(): number {
     return this.#bulkMs;
   }
@@ -138,12 +138,12 @@ export class TimeSlices {
     this.runFor(undefined, of, work);
   }
 
-  /** @internal Like `run`, for a further step of a request. */
+  /** Like `run`, for a further step of a request. */
   runFor(owner: WorkOwner | undefined, of: WorkClass, work: () => void): void {
     this.#enter(this.#queues[of], owner, of, work);
   }
 
-  /** @internal Like `runFor`, for the first step. It comes after the ordinary work that has begun. */
+  /** Like `runFor`, for the first step. It comes after the ordinary work that has begun. */
   start(owner: WorkOwner, work: () => void): void {
     this.#enter(this.#arrivals, owner, "ordinary", work);
   }
@@ -173,7 +173,7 @@ export class TimeSlices {
     return this.callFor(undefined, of, work);
   }
 
-  /** @internal Like `call`, for a further step of a request. */
+  /** Like `call`, for a further step of a request. */
   callFor<T>(owner: WorkOwner | undefined, of: WorkClass, work: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
       this.runFor(owner, of, () => {

@@ -1,4 +1,4 @@
-import { Semaphore } from "@caucus/base/internal";
+import { Semaphore } from "@caucus/base";
 import type { OpenCall } from "./open-calls.ts";
 
 /** Half of what the stream to the leader takes. The largest command must fit. */

@@ -38,8 +38,6 @@ export interface StartRaftOptions<State, Result> {
   readonly logger?: Logger;
   /** Gives up the wait for a cluster. */
   readonly signal?: AbortSignal | undefined;
-  /** @internal Spares tests the 1.5 s for which a new member without `join` listens. */
-  readonly listenFirstMs?: number;
 }
 
 export interface RunningRaft<State, Result> extends AsyncDisposable {
@@ -71,10 +69,18 @@ export interface RunningRaft<State, Result> extends AsyncDisposable {
  * @throws CaucusError for a wrong option, or an address or directory that can't be used; `conflict` if
  * a member without `join` has lost its disk
  */
-export async function startRaft<State, Result>(
+export function startRaft<State, Result>(
   options: StartRaftOptions<State, Result>,
 ): Promise<RunningRaft<State, Result>> {
-  const { dataDir: directory, id: label, listenFirstMs = REDIAL_MS, rules, signal } = options;
+  return startListening(options, REDIAL_MS);
+}
+
+/** A new member without `join` first listens for `listenFirstMs`, in case a cluster dials it. */
+export async function startListening<State, Result>(
+  options: StartRaftOptions<State, Result>,
+  listenFirstMs: number,
+): Promise<RunningRaft<State, Result>> {
+  const { dataDir: directory, id: label, rules, signal } = options;
   const config = await configOf(options);
   let node: LocalNode | undefined;
   const onPoisoned = (error: Error): void => node?.lifecycle.poisoned(error);
@@ -147,7 +153,6 @@ async function configOf<State, Result>(
     rules,
     secret,
     signal: _,
-    listenFirstMs: _internal,
     ...others
   } = options;
   const problems = new OptionProblems();

@@ -13,14 +13,12 @@ import {
 import {
   type AppliedEntry,
   EMPTY_CONFIGURATION,
-  readSnapshotMeta,
   type SnapshotMeta,
   type SnapshotReceiver,
   type SnapshotSource,
   type StateMachine,
-  writeSnapshotMeta,
 } from "@caucus/raft";
-import { checkedRules } from "@caucus/raft/internal";
+import { checkedRules, readSnapshotMeta, writeSnapshotMeta } from "@caucus/raft/internal";
 import type { StateRules } from "@caucus/raft/memory";
 import { differenceOf } from "../replica/state-snapshot.ts";
 

@@ -1,5 +1,4 @@
-import { readStateLevel, STATE_LEVEL } from "@caucus/kv";
-import { readClientAddress } from "@caucus/kv/internal";
+import { readClientAddress, readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import { type MemberContext, type MemberJob, submitAsMember } from "./member-job.ts";
 
 const RETRY_MS = 250;

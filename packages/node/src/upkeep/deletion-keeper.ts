@@ -1,4 +1,4 @@
-import { openDeletion, THRESHOLDS } from "@caucus/kv/internal";
+import { openDeletion, THRESHOLDS } from "@caucus/kv";
 import { type MemberContext, type MemberJob, submitAsMember } from "./member-job.ts";
 
 const LOOK_EVERY_MS = 100;

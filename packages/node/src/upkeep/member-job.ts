@@ -37,7 +37,7 @@ export interface MemberContext extends NodeContext {
   readonly join: readonly string[];
   /** All nodes that gossip knows; empty if this node does not gossip. */
   readonly gossip: () => readonly GossipedNode[];
-  /** @internal For the metrics. */
+  /** For the metrics. */
   readonly measuredRoundTrip?: (label: number, tookMs: number) => void;
   /** N74: also notices if an answer says that this node's cluster has ended. */
   readonly identify: NodeCalls["identify"];

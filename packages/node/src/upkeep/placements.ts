@@ -1,6 +1,5 @@
 /** Brings the zones and standbys that members name into the replicated state. */
-import { readStateLevel, STATE_LEVEL } from "@caucus/kv";
-import { type Placement, readPlacements } from "@caucus/kv/internal";
+import { type Placement, readPlacements, readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import type { MemberKey } from "@caucus/raft";
 import { type MemberContext, submitAsMember } from "./member-job.ts";
 

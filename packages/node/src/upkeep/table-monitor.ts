@@ -1,5 +1,4 @@
-import { readCounters } from "@caucus/kv";
-import { NEARLY_FULL_RATIO, readTableUsage, type TableUsage } from "@caucus/kv/internal";
+import { NEARLY_FULL_RATIO, readCounters, readTableUsage, type TableUsage } from "@caucus/kv";
 import { MEMBERS_MAX, REMOVED_KEYS_MAX } from "@caucus/raft";
 import { type MemberContext, type MemberJob, submitAsMember } from "./member-job.ts";
 

@@ -1,6 +1,14 @@
 /** Reads the history for one watch that is behind, from its own position on. */
-import { type RevisionEvents, readCounters, readEvents, type StateReader } from "@caucus/kv";
-import { type EventIndex, type FoundEvents, recordsOf, THRESHOLDS } from "@caucus/kv/internal";
+import {
+  type EventIndex,
+  type FoundEvents,
+  type RevisionEvents,
+  readCounters,
+  readEvents,
+  recordsOf,
+  type StateReader,
+  THRESHOLDS,
+} from "@caucus/kv";
 import type { WatchEvent } from "../api/key-watch.ts";
 import { beginOf, type EventPosition, type OpenWatch } from "./open-watch.ts";
 import { eventBytes, isWanted, MESSAGE_BYTES_MAX, watchEventOf } from "./watch-events.ts";

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { KeyRange } from "@caucus/kv";
-import { keyAfter, prefixEnd } from "@caucus/kv";
-import { isInside } from "@caucus/kv/internal";
+import { isInside, type KeyRange, keyAfter, prefixEnd } from "@caucus/kv";
 import fc from "fast-check";
 import { RangeIndex } from "./range-index.ts";
 

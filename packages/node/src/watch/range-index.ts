@@ -1,6 +1,5 @@
 import { latin1 } from "@caucus/base";
-import { compareBytes, type KeyRange, prefixEnd } from "@caucus/kv";
-import { isInside } from "@caucus/kv/internal";
+import { compareBytes, isInside, type KeyRange, prefixEnd } from "@caucus/kv";
 
 /**
  * Finds the items whose range contains a key. A range is filed under a prefix that all of its keys

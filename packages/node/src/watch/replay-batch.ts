@@ -1,6 +1,5 @@
 import { ByteWriter } from "@caucus/base";
-import { type RevisionEvents, readEvents, type StateReader } from "@caucus/kv";
-import { recordsOf } from "@caucus/kv/internal";
+import { type RevisionEvents, readEvents, recordsOf, type StateReader } from "@caucus/kv";
 import type { WatchEvent } from "../api/key-watch.ts";
 import { packRevision } from "../readers/packed-records.ts";
 import { checkRevision } from "../replica/state-reads.ts";

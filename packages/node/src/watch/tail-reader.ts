@@ -5,14 +5,16 @@
  */
 
 import {
+  isWithinReach,
   type KeyEvent,
+  type OpenDeletion,
+  openDeletion,
   type RevisionEvents,
   readCounters,
   readEvents,
   STATE_LEVEL,
   type StateReader,
 } from "@caucus/kv";
-import { isWithinReach, type OpenDeletion, openDeletion } from "@caucus/kv/internal";
 import { beginOf, type OpenWatch } from "./open-watch.ts";
 import { RangeIndex } from "./range-index.ts";
 import { isWanted, SharedMessages, type WatchQuery } from "./watch-events.ts";

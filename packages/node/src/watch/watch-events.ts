@@ -1,16 +1,17 @@
 /** Chooses the events that a watch asked for, and adds the records that they name. */
 import { CaucusError } from "@caucus/base";
-import type { KeyRange } from "@caucus/kv";
 import {
   compareBytes,
+  type EventRecords,
+  isInside,
   type KeyEvent,
+  type KeyRange,
   type KeyRecord,
   type RevisionEvents,
   recordBefore,
   recordOf,
   type StateReader,
 } from "@caucus/kv";
-import { type EventRecords, isInside } from "@caucus/kv/internal";
 import type { RevisionMessage, WatchEvent, WatchRequest } from "../api/key-watch.ts";
 import { checkRange } from "../replica/state-reads.ts";
 

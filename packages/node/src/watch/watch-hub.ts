@@ -11,15 +11,16 @@
  */
 
 import { CaucusError } from "@caucus/base";
-import type { KeyRange } from "@caucus/kv";
 import {
   currentRevision,
+  deletionIn,
+  EventIndex,
+  type KeyRange,
   readAppliedPosition,
   readStateLevel,
   STATE_LEVEL,
   type StateReader,
 } from "@caucus/kv";
-import { deletionIn, EventIndex } from "@caucus/kv/internal";
 import type { KeyWatch, WatchEnd, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import type { WatchCounts } from "../api/node-metrics.ts";
 import type { Readers } from "../runtime/readers.ts";
@@ -44,10 +45,9 @@ export interface WatchHubParts {
   readonly nowMs: () => number;
   /** Runs `work` soon, but not within this call, when it is the turn of the watches. */
   readonly turn: (work: () => void) => void;
-  /** @internal For how long that work may run now, in ms. */
+  /** For how long that work may run now, in ms. */
   readonly turnMs?: () => number;
   readonly watchesMax: number;
-  /** @internal */
   readonly readers?: Readers | undefined;
 }
 
@@ -130,7 +130,7 @@ export class WatchHub {
   }
 
   /**
-   * @internal N187: whether the watches that keep up have been told all that a compaction up to
+   * N187: whether the watches that keep up have been told all that a compaction up to
    * `revision` would take away. The shared reader waits for no client, so this soon holds.
    */
   mayCompact(revision: number): boolean {

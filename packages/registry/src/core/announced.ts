@@ -1,5 +1,5 @@
 /** The instance that mirrors the service which a node announces by gossip. */
-import type { Pairs, Registration } from "@caucus/kv/registry";
+import type { Pairs, Registration } from "@caucus/kv";
 
 export const ANNOUNCED_ID = "caucus-announced";
 

@@ -1,5 +1,4 @@
-import { compareTexts } from "@caucus/base";
-import { partitionPoint } from "@caucus/base/internal";
+import { compareTexts, partitionPoint } from "@caucus/base";
 import {
   foldCase,
   type Instance,
@@ -7,7 +6,7 @@ import {
   type RegistryNode,
   type RegistryRow,
   type ServiceName,
-} from "@caucus/kv/registry";
+} from "@caucus/kv";
 
 const NONE: ReadonlyMap<string, Instance> = new Map();
 

@@ -12,7 +12,7 @@ import {
   type RegistryHead,
   type RegistryNode,
   type RegistryRow,
-} from "@caucus/kv/registry";
+} from "@caucus/kv";
 import { CatalogTables, inOrder } from "./catalog-tables.ts";
 import { entryOf, isHidden, type ServiceEntry, type ServiceView } from "./service-view.ts";
 

@@ -1,10 +1,5 @@
 /** What the owning node knows about one check, and what it wants the cluster to record. */
-import {
-  CHECK_STATUSES,
-  type Check,
-  type CheckResult,
-  type CheckStatus,
-} from "@caucus/kv/registry";
+import { CHECK_STATUSES, type Check, type CheckResult, type CheckStatus } from "@caucus/kv";
 
 /** V2: a check that gets worse so often within this time flaps. That is five flips. */
 const WORSENINGS_MAX = 3;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nodeNameProblem } from "@caucus/kv/registry";
+import { nodeNameProblem } from "@caucus/kv";
 import { clipOutput, nodeNameOf } from "./definitions.ts";
 
 test("output is cut between characters, and is always Unicode text", () => {

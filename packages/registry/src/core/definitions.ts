@@ -1,8 +1,7 @@
 /** The defaults of registrations and checks, which all surfaces share. */
 
 import { encodeUtf8 } from "@caucus/base";
-import { TIME_MS_MAX } from "@caucus/kv/internal";
-import { type Check, REGISTRY_LIMITS, type Registration } from "@caucus/kv/registry";
+import { type Check, REGISTRY_LIMITS, type Registration, TIME_MS_MAX } from "@caucus/kv";
 
 /** Fields that are undefined get their defaults. */
 type Given<Whole, Needed extends keyof Whole> = Pick<Whole, Needed> & {

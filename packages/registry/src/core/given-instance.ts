@@ -6,7 +6,7 @@ import {
   type CheckStatus,
   type Registration,
   registrationProblem,
-} from "@caucus/kv/registry";
+} from "@caucus/kv";
 import { newCheck, newRegistration } from "./definitions.ts";
 
 type Optional<Fields> = { readonly [Name in keyof Fields]?: Fields[Name] | undefined };

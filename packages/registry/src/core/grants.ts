@@ -5,9 +5,10 @@ import {
   aclOnService,
   aclRightsOf,
   checksIn,
+  foldCase,
+  type RegistryCommand,
   spellingOf,
-} from "@caucus/kv/internal";
-import { foldCase, type RegistryCommand } from "@caucus/kv/registry";
+} from "@caucus/kv";
 import { nodeNameOf } from "./definitions.ts";
 
 export type ServiceVerb = "register" | "discover";

@@ -1,7 +1,6 @@
 /** V27: where to connect to a node or an instance, whose address is any text. */
-import type { Address } from "@caucus/base";
-import { placeIn } from "@caucus/base/internal";
-import type { Registration } from "@caucus/kv/registry";
+import { type Address, placeIn } from "@caucus/base";
+import type { Registration } from "@caucus/kv";
 import type { ServiceEntry } from "./service-view.ts";
 
 /** Undefined if the address has no host that others can reach. */

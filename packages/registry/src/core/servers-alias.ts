@@ -1,5 +1,5 @@
 /** Consul's clients find its servers as the service `consul`, so its API and DNS take that for `caucus`. */
-import { foldCase } from "@caucus/kv/registry";
+import { foldCase } from "@caucus/kv";
 import { MEMBERS } from "./announced.ts";
 import type { Catalog } from "./catalog.ts";
 import type { ServiceEntry } from "./service-view.ts";

@@ -5,7 +5,7 @@ import {
   type Instance,
   type RegistryNode,
   worstOf,
-} from "@caucus/kv/registry";
+} from "@caucus/kv";
 
 export interface ServiceEntry {
   /** Its fields that don't raise `modifyIndex` may be out of date, and differ between nodes. */

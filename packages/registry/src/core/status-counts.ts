@@ -1,4 +1,4 @@
-import type { CheckStatus } from "@caucus/kv/registry";
+import type { CheckStatus } from "@caucus/kv";
 import type { Catalog } from "./catalog.ts";
 import { entryOf, isHidden } from "./service-view.ts";
 

@@ -5,7 +5,7 @@ import {
   isSame,
   type Registration,
   type RegistryCommand,
-} from "@caucus/kv/registry";
+} from "@caucus/kv";
 import { asDeclared, newCheck } from "../core/definitions.ts";
 import type { Follower } from "./follower.ts";
 

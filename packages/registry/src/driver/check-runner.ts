@@ -1,4 +1,4 @@
-import type { Check, CheckResult } from "@caucus/kv/registry";
+import type { Check, CheckResult } from "@caucus/kv";
 import { CheckState } from "../core/check-state.ts";
 import { clipOutput } from "../core/definitions.ts";
 import type { Probe, Timers } from "./ports.ts";

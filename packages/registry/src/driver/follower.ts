@@ -1,7 +1,7 @@
 /** Keeps a node's copy up to date, and lets others wait for it. */
 
 import { CaucusError, DecodeError, type Logger } from "@caucus/base";
-import { FEED_START } from "@caucus/kv/registry";
+import { FEED_START } from "@caucus/kv";
 import { Catalog, type CatalogChange } from "../core/catalog.ts";
 import { isRefusal } from "./known-users.ts";
 import type { Pauses } from "./pauses.ts";

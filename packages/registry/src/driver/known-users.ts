@@ -4,8 +4,7 @@
  */
 import { hash } from "node:crypto";
 import { CaucusError, putNewest } from "@caucus/base";
-import { aclAllows, describeAclDemand } from "@caucus/kv/internal";
-import type { RegistryCommand } from "@caucus/kv/registry";
+import { aclAllows, describeAclDemand, type RegistryCommand } from "@caucus/kv";
 import { allows, type Grants, sightOf } from "../core/grants.ts";
 import type { ClusterLink, RegistryUser, Timers } from "./ports.ts";
 

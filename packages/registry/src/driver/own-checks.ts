@@ -11,7 +11,7 @@ import {
   isNews,
   isSame,
   REGISTRY_LIMITS,
-} from "@caucus/kv/registry";
+} from "@caucus/kv";
 import type { CatalogChange } from "../core/catalog.ts";
 import { failingText } from "../core/presence/suspicions.ts";
 import { CheckRunner } from "./check-runner.ts";

@@ -1,14 +1,14 @@
 /** This process as a node of the registry: its claim to the name, its presence, and what its settings declare. */
 import { CaucusError, type Logger } from "@caucus/base";
-import { MEMBER_OWNER } from "@caucus/kv/internal";
 import {
   type Check,
+  MEMBER_OWNER,
   type NodeDefinition,
   REGISTRY_LIMITS,
   type Registration,
   type RegistryCommand,
   type RegistryNode,
-} from "@caucus/kv/registry";
+} from "@caucus/kv";
 import type { CatalogChange } from "../core/catalog.ts";
 import { isDeclaredCheck } from "../core/definitions.ts";
 import { withHostAsAddress } from "../core/places.ts";

@@ -3,7 +3,7 @@
  * a node that is merely slow, and its clients would never learn that they have to register again.
  */
 import { CaucusError, type Logger } from "@caucus/base";
-import type { Check, Instance, RegistryCommand, RegistryNode } from "@caucus/kv/registry";
+import type { Check, Instance, RegistryCommand, RegistryNode } from "@caucus/kv";
 import type { CatalogChange } from "../core/catalog.ts";
 import type { Follower } from "./follower.ts";
 import type { ClusterLink, RegistryUser } from "./ports.ts";

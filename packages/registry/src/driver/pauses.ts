@@ -1,4 +1,4 @@
-import { untilMultipleMs } from "@caucus/base/internal";
+import { untilMultipleMs } from "@caucus/base";
 import type { Timers } from "./ports.ts";
 
 /** The waits of a node's loops. All of them end when it stops. */

@@ -1,12 +1,13 @@
 /** The world around the registry of a node. The simulator has its own. */
-import type { AclDemand, AclRights } from "@caucus/kv/internal";
 import type {
+  AclDemand,
+  AclRights,
   CheckDefinition,
   CheckResult,
   FeedCursor,
   FeedPage,
   RegistryCommand,
-} from "@caucus/kv/registry";
+} from "@caucus/kv";
 import type { ServiceVerb } from "../core/grants.ts";
 import type { Rumour } from "../core/presence/suspicions.ts";
 

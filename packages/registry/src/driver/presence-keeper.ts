@@ -1,6 +1,5 @@
 import type { Logger } from "@caucus/base";
-import { STATE_LEVEL } from "@caucus/kv";
-import type { RegistryCommand } from "@caucus/kv/registry";
+import { type RegistryCommand, STATE_LEVEL } from "@caucus/kv";
 import type { Catalog } from "../core/catalog.ts";
 import { evictions } from "../core/presence/evictions.ts";
 import { Presences } from "../core/presence/presences.ts";
@@ -16,7 +15,7 @@ export interface Leadership {
   term(): number | undefined;
   /** The cluster's date, in ms since the epoch. */
   dateMs(): number;
-  /** @internal Decides how much the registry holds. */
+  /** Decides how much the registry holds. */
   stateLevel?(): number;
   /** Fails unless this node leads. */
   write(command: RegistryCommand): Promise<number>;

@@ -1,9 +1,7 @@
 /** What one client can change. Each call resolves once the change is committed, and visible on this node. */
-import { CaucusError, type Logger } from "@caucus/base";
-import { whyUnserved } from "@caucus/base/internal";
-import { newerContentOf, STATE_LEVEL } from "@caucus/kv";
-import { aclAllows, spellingOf } from "@caucus/kv/internal";
+import { CaucusError, type Logger, whyUnserved } from "@caucus/base";
 import {
+  aclAllows,
   type Check,
   type CheckResult,
   foldCase,
@@ -11,12 +9,15 @@ import {
   isSame,
   mergeRegistration,
   type NodeDefinition,
+  newerContentOf,
   REGISTRATION,
   type Registration,
   type RegistryCommand,
   type RegistryNode,
   registrationProblem,
-} from "@caucus/kv/registry";
+  STATE_LEVEL,
+  spellingOf,
+} from "@caucus/kv";
 import type { Catalog } from "../core/catalog.ts";
 import { probingNodeOf } from "../core/grants.ts";
 import type { Follower } from "./follower.ts";
@@ -42,12 +43,10 @@ export interface RegistryWritesParts {
   readonly claimed: () => Promise<void>;
   /** Why another process has the name of this node, if one has. */
   readonly rivalry?: () => string | undefined;
-  /** @internal */
   readonly logger?: Logger;
   readonly setLeft: (hasLeft: boolean) => void;
-  /** @internal The client has registered this instance of this node or, with an empty id, a check of the node. */
+  /** The client has registered this instance of this node or, with an empty id, a check of the node. */
   readonly registered?: (id: string) => void;
-  /** @internal */
   readonly registrations?: {
     readonly losses: number;
     readonly restoration: Promise<void> | undefined;

@@ -1,6 +1,6 @@
 /** The service registry of one node, member or agent: its copy, its checks and its presence. */
 import { CaucusError, type Logger } from "@caucus/base";
-import type { Check, CheckResult, NodeDefinition, Registration } from "@caucus/kv/registry";
+import type { Check, CheckResult, NodeDefinition, Registration } from "@caucus/kv";
 import type { Catalog, CatalogChange } from "../core/catalog.ts";
 import { type Rumour, Suspicions } from "../core/presence/suspicions.ts";
 import type { ServiceEntry, ServiceView } from "../core/service-view.ts";
@@ -23,13 +23,13 @@ const LEAVE_MS_MAX = 3_000;
 
 export interface RegistryParts {
   readonly definition: Omit<NodeDefinition, "owner">;
-  /** @internal The meta of an agent without gossip changes with its secrets. Default: that of `definition`. */
+  /** The meta of an agent without gossip changes with its secrets. Default: that of `definition`. */
   readonly currentMeta?: () => NodeDefinition["meta"];
   /** The instances that the node's settings name: the same array for as long as nothing changes. */
   readonly declared: () => readonly Registration[];
   /** The same for the checks of the node. They change only together with `declared`. Default none. */
   readonly declaredChecks?: () => readonly Check[];
-  /** @internal The same for the checks of instances that others register. Default none. */
+  /** The same for the checks of instances that others register. Default none. */
   readonly attachedChecks?: () => readonly AttachedCheck[];
   readonly link: ClusterLink;
   /** Undefined on an agent. */
@@ -101,7 +101,7 @@ export class Registry {
     throw new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
   }
 
-  /** @internal Of this node, with its capitals. */
+  /** Of this node, with its capitals. */
   get givenName(): string {
     return this.#parts.definition.gossipName;
   }
@@ -110,7 +110,7 @@ export class Registry {
     return this.#follower.catalog.isLoaded;
   }
 
-  /** @internal Whether the members refuse this agent's token, so that its copy gets no more changes. */
+  /** Whether the members refuse this agent's token, so that its copy gets no more changes. */
   get isRefused(): boolean {
     return this.#follower.refusal !== undefined;
   }
@@ -142,7 +142,7 @@ export class Registry {
   }
 
   /**
-   * @internal For a node that is cut off: resolves once it has caught up. It tries once, and again until its
+   * For a node that is cut off: resolves once it has caught up. It tries once, and again until its
    * last contact is `holdMs` ago, so that an election fails no read. All who wait share the attempts.
    */
   regainContact(holdMs: number): Promise<void> {

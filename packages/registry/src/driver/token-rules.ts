@@ -1,7 +1,7 @@
 /** Keeps the rules of the token with which DNS answers at hand, because a query can't wait for them. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, type Logger } from "@caucus/base";
-import { aclAllows } from "@caucus/kv/internal";
+import { aclAllows } from "@caucus/kv";
 import type { RegistryUser } from "./ports.ts";
 
 const REFRESH_MS = 250;

@@ -1,6 +1,6 @@
 /** Reads that wait for a change. V9: a change wakes only those whose answer it concerns. */
 import { CaucusError } from "@caucus/base";
-import { foldCase } from "@caucus/kv/registry";
+import { foldCase } from "@caucus/kv";
 import type { Catalog, CatalogChange } from "../core/catalog.ts";
 import type { Timers } from "./ports.ts";
 

@@ -1,7 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { STATE_LEVEL } from "@caucus/kv";
-import { mustLoad } from "@caucus/kv/internal";
-import { type FeedCursor, readRegistryHead } from "@caucus/kv/registry";
+import { type FeedCursor, mustLoad, readRegistryHead, STATE_LEVEL } from "@caucus/kv";
 import { LoadSlots } from "./load-slots.ts";
 import {
   behindTheCopy,

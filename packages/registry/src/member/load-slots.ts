@@ -1,4 +1,4 @@
-import { Semaphore } from "@caucus/base/internal";
+import { Semaphore } from "@caucus/base";
 import type { OnClose } from "./member-feed.ts";
 
 /** So many agents load the registry from one member at once. Their pages would otherwise delay all renewals. */

@@ -1,12 +1,13 @@
 /** Gives pages of a member's state to its own copy, and to those of agents. */
 import { CaucusError } from "@caucus/base";
-import { readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import {
   type FeedCursor,
   type FeedPage,
   readFeedPage,
   readRegistryHead,
-} from "@caucus/kv/registry";
+  readStateLevel,
+  STATE_LEVEL,
+} from "@caucus/kv";
 import type { RunningNode } from "@caucus/node";
 
 /** Any entry may have changed the rights, and a snapshot everything. One look serves all of this time. */
@@ -63,7 +64,7 @@ export class MemberFeed {
     return page;
   }
 
-  /** @internal The wait of `read`. */
+  /** The wait of `read`. */
   async untilNews(
     cursor: FeedCursor,
     waitMs: number,

@@ -1,7 +1,7 @@
 /** The bytes of the feed of an agent that doesn't gossip (docs/wire/relay.md). */
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { ByteReader, ByteWriter } from "@caucus/base";
-import { FEED_PAGE, FEED_START, type FeedPage } from "@caucus/kv/registry";
+import { FEED_PAGE, FEED_START, type FeedPage } from "@caucus/kv";
 import type { SharedPage } from "./shared-feed.ts";
 
 /** A chunk ends with the row that takes it beyond 256 KiB, or up to 50 rows later from a member of 0.7.0. */

@@ -1,17 +1,21 @@
 /** What a member does for the registry: for its own, for those of agents, and for its clients. */
 import { CaucusError, DecodeError, latin1 } from "@caucus/base";
-import { type Command, decodeCommand, type KeyRange, readStateLevel } from "@caucus/kv";
-import { MEMBER_OWNER, ofAcl } from "@caucus/kv/internal";
 import {
+  type Command,
+  decodeCommand,
   FEED_START,
   foldCase,
+  type KeyRange,
+  MEMBER_OWNER,
+  ofAcl,
   onService,
   REGISTRY_LIMITS,
   type RegistryCommand,
   type RegistryEvent,
   readRegistryEvent,
   readRole,
-} from "@caucus/kv/registry";
+  readStateLevel,
+} from "@caucus/kv";
 import type { Caller, WriteResult } from "@caucus/node";
 import { type Grants, type NameRange, type ServiceVerb, sightOf } from "../core/grants.ts";
 import type { ClusterLink, RegistryUser } from "../driver/ports.ts";
@@ -39,7 +43,6 @@ const KINDS: Readonly<Record<RegistryCommand["kind"], true>> = {
 
 export class RegistrySource {
   readonly feed: MemberFeed;
-  /** @internal */
   readonly fleetFeed: FleetFeed;
   readonly link: ClusterLink;
   readonly leadership: Leadership;

@@ -1,5 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import { REGISTRY_LIMITS } from "@caucus/kv/registry";
+import { REGISTRY_LIMITS } from "@caucus/kv";
 
 /** Renewals of this time go to the leader in one call. */
 const GATHER_MS = 50;

@@ -4,17 +4,17 @@
  */
 
 import { latin1 } from "@caucus/base";
-import type { StateReader } from "@caucus/kv";
-import { mustLoad } from "@caucus/kv/internal";
 import {
   FEED_START,
   type FeedCursor,
   type FeedPage,
+  mustLoad,
   REGISTRY_LIMITS,
   type RegistryHead,
   readFeedPage,
   readRegistryHead,
-} from "@caucus/kv/registry";
+  type StateReader,
+} from "@caucus/kv";
 
 /** A page takes further chunks until it has so many rows, or packed bytes. */
 const PAGE_ROWS = 4_000;

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectByTls, type SecureContext } from "node:tls";
 import { type Address, HostCache } from "@caucus/base";
-import type { CheckDefinition } from "@caucus/kv/registry";
+import type { CheckDefinition } from "@caucus/kv";
 import type { AddressRule } from "../core/address-rule.ts";
 import { type AuthorityPaths, loadAuthorities } from "./authorities.ts";
 

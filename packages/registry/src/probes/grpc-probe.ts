@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { ByteWriter } from "@caucus/base";
-import { CallError, GrpcConnection, requestHead, unaryCall } from "@caucus/grpc/internal";
-import type { CheckResult } from "@caucus/kv/registry";
+import { CallError, GrpcConnection, requestHead, unaryCall } from "@caucus/grpc";
+import type { CheckResult } from "@caucus/kv";
 
 /** `HealthCheckResponse.ServingStatus` of grpc.health.v1. */
 const STATUSES: readonly string[] = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];

@@ -1,7 +1,7 @@
 /** An HTTP check. The status decides: 2xx passes, and 429 warns. A flaw in the rest goes into the output. */
 import { type ClientRequest, request } from "node:http";
 import type { Socket } from "node:net";
-import { type CheckDefinition, type CheckResult, REGISTRY_LIMITS } from "@caucus/kv/registry";
+import { type CheckDefinition, type CheckResult, REGISTRY_LIMITS } from "@caucus/kv";
 import type { Destination } from "./dialer.ts";
 
 const REDIRECTS: readonly number[] = [301, 302, 303, 307, 308];

@@ -1,4 +1,4 @@
-import { Semaphore } from "@caucus/base/internal";
+import { Semaphore } from "@caucus/base";
 
 interface Holder {
   readonly giveWay: () => void;

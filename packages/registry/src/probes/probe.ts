@@ -1,7 +1,7 @@
 /** Runs HTTP, TCP and gRPC checks, each over a connection of its own. V17: none can hold up the others. */
 import { once } from "node:events";
 import { CaucusError, formatAddress, parseAddress } from "@caucus/base";
-import type { CheckDefinition, CheckResult } from "@caucus/kv/registry";
+import type { CheckDefinition, CheckResult } from "@caucus/kv";
 import type { Probe } from "../driver/ports.ts";
 import type { Dialer } from "./dialer.ts";
 import { askGrpc } from "./grpc-probe.ts";

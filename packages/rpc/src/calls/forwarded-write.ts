@@ -18,12 +18,12 @@ export interface ForwardedWrite {
   /** How long the sender will wait, in ms. After that, the write must not be executed. */
   readonly timeoutMs: number;
   /**
-   * @internal The leader calls this once it has appended the write. The sender may never hear of it. A sender
+   * The leader calls this once it has appended the write. The sender may never hear of it. A sender
    * that then learns the outcome by itself calls `release`: the write no longer counts to any limit, and gets
    * no reply (T41).
    */
   readonly appended?: ((index: LogIndex, term: Term, release?: () => void) => void) | undefined;
-  /** @internal See `AdminRequest.isStreamed`. No handler is given such a write. */
+  /** See `AdminRequest.isStreamed`. No handler is given such a write. */
   readonly isRenewal?: boolean | undefined;
 }
 

@@ -33,9 +33,9 @@ export interface Identity {
   readonly receipts: ReceiptTable;
   /** Its wall clock, in ms since the epoch. */
   readonly wallMs: number;
-  /** @internal Absent if the node names no zone, and is no standby. */
+  /** Absent if the node names no zone, and is no standby. */
   readonly placement?: { readonly zone: string; readonly isStandby: boolean } | undefined;
-  /** @internal Whether the state level of its cluster has placements. */
+  /** Whether the state level of its cluster has placements. */
   readonly knowsPlacements?: boolean;
 }
 
@@ -69,7 +69,6 @@ export interface JoinRequest {
   readonly isDiscovered: boolean;
   /** As in {@link Identity}. */
   readonly stateLevel: number;
-  /** @internal */
   readonly placement?: Identity["placement"];
 }
 
@@ -101,7 +100,7 @@ export interface AdminRequest {
   /** The work must begin within this time, in ms. After that, the sender no longer waits for it. */
   readonly beginWithinMs: number;
   /**
-   * @internal T40: for `renew-leases` to a member that takes announcements. The call goes on a stream that stays
+   * T40: for `renew-leases` to a member that takes announcements. The call goes on a stream that stays
    * open, because a connection for each would cost another round trip.
    */
   readonly isStreamed?: boolean | undefined;
@@ -142,7 +141,7 @@ export interface NodeCallHandler {
   /** Executes a forwarded write before its time is up, or not at all. Calls `reply` once. */
   forward(write: ForwardedWrite, reply: (reply: ForwardedReply) => void, caller: CallerProof): void;
   /**
-   * @internal A member of another cluster has dialled this address, where it expects the member with
+   * A member of another cluster has dialled this address, where it expects the member with
    * `expectedKey`. It has been refused. Without a secret, anybody can cause this call.
    */
   mistakenFor?(expectedKey: MemberKey, caller: Member): void;

@@ -1,5 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import type { CallStream, GrpcConnection } from "@caucus/grpc/internal";
+import type { CallStream, GrpcConnection } from "@caucus/grpc";
 import type { MethodDefinition } from "../messages/method-definition.ts";
 import { connectionBroke, errorInTrailers, notANode } from "./grpc-status.ts";
 import { decodeMessage, tooLarge } from "./wire-rules.ts";

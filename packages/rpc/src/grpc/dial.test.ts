@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { RPC_DEFAULTS } from "../rpc-config.ts";
 import { dial } from "./dial.ts";
 import { Reach } from "./reach.ts";

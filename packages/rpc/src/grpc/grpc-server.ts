@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { CaucusError } from "@caucus/base";
-import { GrpcConnection, type Pacer } from "@caucus/grpc/internal";
+import { GrpcConnection, type Pacer } from "@caucus/grpc";
 import type { MethodDefinition } from "../messages/method-definition.ts";
 import type { RpcConfig } from "../rpc-config.ts";
 import { trailersOfError } from "./grpc-status.ts";

@@ -1,6 +1,6 @@
 /** Converts errors to the statuses of gRPC, and back. */
 import { CaucusError, type ErrorCode, isErrorCode, isErrorReason } from "@caucus/base";
-import { type Headers, STATUS_CODES as status, statusIn, trailersOf } from "@caucus/grpc/internal";
+import { type Headers, STATUS_CODES as status, statusIn, trailersOf } from "@caucus/grpc";
 
 type Status = (typeof status)[keyof typeof status];
 

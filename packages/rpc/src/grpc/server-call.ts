@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { CaucusError } from "@caucus/base";
-import type { CallStream, GrpcConnection } from "@caucus/grpc/internal";
+import type { CallStream, GrpcConnection } from "@caucus/grpc";
 import type { MethodDefinition } from "../messages/method-definition.ts";
 import { trailersOfError } from "./grpc-status.ts";
 import { decodeMessage, tooLarge } from "./wire-rules.ts";

@@ -1,6 +1,6 @@
 /** What both ends of a connection between nodes keep to. */
 import { CaucusError } from "@caucus/base";
-import type { GrpcConnectionOptions } from "@caucus/grpc/internal";
+import type { GrpcConnectionOptions } from "@caucus/grpc";
 import type { RpcConfig } from "../rpc-config.ts";
 
 /** Limit on bytes in flight on a stream. A snapshot to a distant member needs this much. */

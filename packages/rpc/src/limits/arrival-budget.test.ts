@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as endOfTurn } from "node:timers/promises";
-import { MEMORY } from "@caucus/base/internal";
+import { MEMORY } from "@caucus/base";
 import { ArrivalBudget, type Sender, STALL_MS } from "./arrival-budget.ts";
 
 test("T26: freed memory goes to the smallest that waits, and only stalled strangers are cut", async () => {

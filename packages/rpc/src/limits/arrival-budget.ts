@@ -1,5 +1,4 @@
-import { ByteBudget } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
+import { ByteBudget, MEMORY } from "@caucus/base";
 
 /** While others wait for memory, a connection is cut if it completes no message for this long, in ms. */
 export const STALL_MS = 1_000;

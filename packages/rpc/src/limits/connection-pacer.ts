@@ -8,7 +8,7 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type Allowance, type Logger, TokenBucket } from "@caucus/base";
-import { type Pacer, TurnPacer, type Work } from "@caucus/grpc/internal";
+import { type Pacer, TurnPacer, type Work } from "@caucus/grpc";
 import { identityOf } from "@caucus/security";
 import type { MessageMemory } from "../grpc/server-call.ts";
 import { ArrivalBudget, type Sender } from "./arrival-budget.ts";

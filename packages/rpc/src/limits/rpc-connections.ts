@@ -7,8 +7,7 @@
  */
 
 import type { Duplex } from "node:stream";
-import { ConnectionRoom, type RoomCounts } from "@caucus/base";
-import { everySecond } from "@caucus/base/internal";
+import { ConnectionRoom, everySecond, type RoomCounts } from "@caucus/base";
 import { MEMBERS_MAX } from "@caucus/raft";
 import { identityOf } from "@caucus/security";
 

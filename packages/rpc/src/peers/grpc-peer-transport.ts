@@ -99,7 +99,6 @@ export class GrpcPeerTransport implements PeerTransport {
     link?.send(message);
   }
 
-  /** @internal */
   takesAnnouncements(key: MemberKey): boolean {
     return this.#links.get(key)?.takesAnnouncements === true;
   }

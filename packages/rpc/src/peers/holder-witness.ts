@@ -29,7 +29,7 @@ export async function mayHoldReceipt(
 interface Acquaintance {
   readonly isAlone: boolean;
   readonly isMember: boolean;
-  /** @internal Where a member was last met. The configuration of a node that was away may be out of date. */
+  /** Where a member was last met. The configuration of a node that was away may be out of date. */
   readonly addressOf?: (key: MemberKey) => string | undefined;
 }
 

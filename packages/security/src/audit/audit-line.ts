@@ -1,8 +1,7 @@
 /** One line of the audit log: JSON that begins with its number and the hash of the line before it. */
 
 import { hash } from "node:crypto";
-import { withoutSecrets } from "@caucus/base";
-import { terminalText } from "@caucus/base/internal";
+import { terminalText, withoutSecrets } from "@caucus/base";
 
 /** A line's number and hash. It vouches for that line and for all before it. */
 export interface AuditHead {

@@ -33,7 +33,7 @@ export interface NodeSecurityOptions extends SecurityMaterial {
   readonly mode?: SecurityMode;
   /** Names and IP addresses for the derived certificate, besides those of loopback. */
   readonly hosts?: readonly string[];
-  /** @internal What the operator's server certificate must be valid for. Default nothing. */
+  /** What the operator's server certificate must be valid for. Default nothing. */
   readonly served?: ServedHosts;
   readonly logger?: Logger;
   /** The wall clock. Default `Date.now`. */
@@ -109,7 +109,7 @@ export class NodeSecurity {
     return this.#contexts.serverOptions.cert !== undefined;
   }
 
-  /** @internal Whether a client needs a certificate, whatever other credential it has. */
+  /** Whether a client needs a certificate, whatever other credential it has. */
   get requiresCertificate(): boolean {
     return this.#contexts.material.requiresCertificate === true;
   }

@@ -12,11 +12,11 @@ export interface SecurityMaterial {
   readonly server?: CertifiedKey;
   /** The CAs whose certificates identify clients. Default: none but the secret's. */
   readonly clientCa?: string;
-  /** @internal The certificates of those CAs that no longer count. */
+  /** The certificates of those CAs that no longer count. */
   readonly revocationLists?: readonly RevocationList[];
-  /** @internal If there are any, a certificate of those CAs must be valid for one of these hosts. */
+  /** If there are any, a certificate of those CAs must be valid for one of these hosts. */
   readonly clientNames?: readonly string[];
-  /** @internal Whether a client needs a certificate, whatever other credential it has. */
+  /** Whether a client needs a certificate, whatever other credential it has. */
   readonly requiresCertificate?: boolean;
   /** How members recognize each other. Default: by certificates derived from the secret. */
   readonly peer?: PeerCertificates;

@@ -1,6 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import type { Caller, MemberApi } from "@caucus/node";
-import { type Standing, standingOf } from "@caucus/node/internal";
+import { type Caller, type MemberApi, type Standing, standingOf } from "@caucus/node";
 import type { Auditor } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
 import { isAgentsOwn, isRated, isThrottled, type RouteKind } from "../context/route.ts";

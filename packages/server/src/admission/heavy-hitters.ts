@@ -1,4 +1,4 @@
-import { TRAFFIC_MEASURES, type TrafficMeasure, type TrafficRow } from "@caucus/node/internal";
+import { TRAFFIC_MEASURES, type TrafficMeasure, type TrafficRow } from "@caucus/node";
 
 const ROWS_MAX = 1_024;
 

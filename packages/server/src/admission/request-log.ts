@@ -2,7 +2,7 @@ import { type LogFields, TokenBucket } from "@caucus/base";
 import { UNFINISHED } from "@caucus/node";
 import type { CallEnd } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
-import { SLOW_REQUEST_MS } from "../internal-defaults.ts";
+import { SLOW_REQUEST_MS } from "../defaults.ts";
 import { clientAddress } from "../limits/client-network.ts";
 import type { AnswerSeries } from "../metrics/answer-series.ts";
 import type { ServerConfig } from "../options.ts";

@@ -1,5 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import type { Throttle } from "@caucus/kv/internal";
+import type { Throttle } from "@caucus/kv";
 
 /** How old the copy of the replicated list may be. */
 const REFRESH_MS = 250;

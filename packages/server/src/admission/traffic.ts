@@ -6,7 +6,7 @@ import {
   type TrafficQuery,
   type TrafficReport,
   type TrafficRow,
-} from "@caucus/node/internal";
+} from "@caucus/node";
 import type { RequestContext } from "../context/request-context.ts";
 import type { WatchMeter } from "../streams/watch-stream.ts";
 import { emptyRow, HeavyHitters, mergeRows, sumOfRows } from "./heavy-hitters.ts";

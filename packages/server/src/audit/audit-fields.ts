@@ -1,7 +1,6 @@
 /** What an audit line says about a request. H140: never a value, a header or the URL. */
 import { withoutSecrets } from "@caucus/base";
-import { type RequiredPermission, simplify } from "@caucus/node";
-import { standingOf } from "@caucus/node/internal";
+import { type RequiredPermission, simplify, standingOf } from "@caucus/node";
 import type { AuditEvent } from "@caucus/security";
 import type { Call } from "../limits/call.ts";
 

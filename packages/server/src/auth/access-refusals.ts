@@ -31,7 +31,6 @@ export class AccessRefusals {
   readonly denials: Map<string, number> = new Map();
   /** By error code. */
   readonly limits: Map<string, number> = new Map();
-  /** @internal */
   readonly clients: RefusedClients = new RefusedClients();
   readonly #auditor: Auditor | undefined;
 

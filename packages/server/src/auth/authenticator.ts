@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Allowance, CaucusError, TokenBuckets } from "@caucus/base";
-import { permissionsOf, STATE_LEVEL } from "@caucus/kv";
-import { ANONYMOUS } from "@caucus/kv/internal";
+import { ANONYMOUS, permissionsOf, STATE_LEVEL } from "@caucus/kv";
 import {
   type AccessControl,
   type Caller,

@@ -33,7 +33,6 @@ export class ClientMistakes {
   readonly #each: TokenBuckets;
   readonly #all: TokenBucket;
 
-  /** @internal */
   constructor(
     refusals: Pick<AccessRefusals, "clients">,
     logger: Logger,

@@ -3,8 +3,13 @@
 import type { Socket } from "node:net";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { expiryOf, type Permissions, type Principal } from "@caucus/kv";
-import { type AccessControl, type Caller, CheckedCaller, USER_PREFIXES } from "@caucus/node";
-import { EXPIRY_WARNING_MS_MAX } from "@caucus/node/internal";
+import {
+  type AccessControl,
+  type Caller,
+  CheckedCaller,
+  EXPIRY_WARNING_MS_MAX,
+  USER_PREFIXES,
+} from "@caucus/node";
 import { identityOf } from "@caucus/security";
 import type { Call } from "../limits/call.ts";
 

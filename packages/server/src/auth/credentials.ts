@@ -3,22 +3,22 @@ import type { Socket } from "node:net";
 import { permissionsOf, STATE_LEVEL } from "@caucus/kv";
 import {
   type AccessControl,
+  aclPrincipalOf,
   type Credential,
   isPlainName,
   isUserName,
   ROLES_MAX,
   USER_PREFIXES,
 } from "@caucus/node";
-import { aclPrincipalOf } from "@caucus/node/internal";
 import {
   identityOf,
   type JwtRefusal,
   type JwtVerifier,
   type NodeSecurity,
   parseToken,
+  readSignInToken,
   type VerifiedJwt,
 } from "@caucus/security";
-import { readSignInToken } from "@caucus/security/internal";
 import type { Arrival } from "../limits/call.ts";
 
 /** Why a credential is of no use, whatever the state says. */

@@ -2,11 +2,15 @@ import { createHmac, hash, randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { type Allowance, assert, CaucusError, putNewest, TokenBuckets } from "@caucus/base";
-import { subjectOfUser } from "@caucus/kv/internal";
-import { type AccessControl, isUserName, type RecordIn, USER_PREFIXES } from "@caucus/node";
-import { aclPrincipalOf } from "@caucus/node/internal";
-import type { NodeSecurity } from "@caucus/security";
-import { createSignInToken, hashPassword, isPasswordOf } from "@caucus/security/internal";
+import { subjectOfUser } from "@caucus/kv";
+import {
+  type AccessControl,
+  aclPrincipalOf,
+  isUserName,
+  type RecordIn,
+  USER_PREFIXES,
+} from "@caucus/node";
+import { createSignInToken, hashPassword, isPasswordOf, type NodeSecurity } from "@caucus/security";
 import type { Auditor } from "../audit/auditor.ts";
 import type { Call } from "../limits/call.ts";
 import { clientNetwork } from "../limits/client-network.ts";
@@ -34,7 +38,6 @@ export interface SignInRequest {
   readonly name: string;
   readonly password: string;
   readonly ttlMs: number;
-  /** @internal */
   readonly context?: { check(): void };
 }
 
@@ -73,7 +76,6 @@ export class Passwords {
   /**
    * Whether a client has sent a token in the place of the password of `name`. An imported secret of
    * Consul can be any text, so it does not count for a user that has a password.
-   * @internal
    */
   async isToken(call: Call, name: string, text: string): Promise<boolean> {
     if (isTokenText(text)) return true;

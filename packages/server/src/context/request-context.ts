@@ -1,9 +1,14 @@
 import type { Socket } from "node:net";
 import { CaucusError } from "@caucus/base";
 import { INVALID_CREDENTIAL } from "@caucus/kv";
-import type { Caller } from "@caucus/node";
-import { REFUSED_WITHOUT_RAFT, type RequiredPermission, uncheckedCaller } from "@caucus/node";
-import type { RequestContext as NodeRequest, Standing } from "@caucus/node/internal";
+import {
+  type Caller,
+  type RequestContext as NodeRequest,
+  REFUSED_WITHOUT_RAFT,
+  type RequiredPermission,
+  type Standing,
+  uncheckedCaller,
+} from "@caucus/node";
 import type { Call } from "../limits/call.ts";
 import { drainOf } from "../limits/certificate-drain.ts";
 import { addressCaller, clientNetwork } from "../limits/client-network.ts";

@@ -1,7 +1,6 @@
 import { formatAddress } from "@caucus/base";
 import type { GossipedNode } from "@caucus/node";
-import type { RegistryNode } from "@caucus/registry";
-import { factsOf, nodeNameOf } from "@caucus/registry/internal";
+import { factsOf, nodeNameOf, type RegistryNode } from "@caucus/registry";
 import type { ServerConfig } from "../options.ts";
 
 export interface KnownNode extends GossipedNode {

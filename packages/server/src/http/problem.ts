@@ -1,7 +1,7 @@
 /** Turns errors into problems (RFC 9457), and sends them. */
 import { PROBLEM_TYPE, type ProblemBody } from "@caucus/api";
 import { CaucusError, isErrorReason, type Logger, withoutSecrets } from "@caucus/base";
-import { ASKS_OTHERS_HEADER, TRY_ANOTHER_HEADER } from "@caucus/node/internal";
+import { ASKS_OTHERS_HEADER, TRY_ANOTHER_HEADER } from "@caucus/node";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import {
   ERROR_TO_STATUS,

@@ -20,17 +20,12 @@ export interface RelayedRoute {
 
 declare module "fastify" {
   interface RouteShorthandOptions {
-    /** @internal These are the {@link Route}. Users' own Fastify must not require them. */
+    /** These are the {@link Route}. Users' own Fastify must not require them. */
     access: HttpRoute["access"];
-    /** @internal */
     kind: HttpRoute["kind"];
-    /** @internal */
     servedBy?: HttpRoute["servedBy"];
-    /** @internal */
     api?: HttpRoute["api"];
-    /** @internal */
     effect?: HttpRoute["effect"];
-    /** @internal */
     keyOf?: HttpRoute["keyOf"];
   }
   interface FastifyContextConfig {
@@ -42,11 +37,9 @@ declare module "fastify" {
     screen?: (request: FastifyRequest, reply: FastifyReply) => FastifyReply | undefined;
   }
   interface FastifyRequest {
-    /** @internal */
     context: RouteRequest["context"];
-    /** @internal That of `context`: the only way to keys and leases. */
+    /** That of `context`: the only way to keys and leases. */
     readonly caller: RouteRequest["caller"];
-    /** @internal */
     repeat: RouteRequest["repeat"];
   }
 }

@@ -1,4 +1,4 @@
-import type { Standing } from "@caucus/node/internal";
+import type { Standing } from "@caucus/node";
 import { clientShareOf } from "./client-shares.ts";
 import type { Connections } from "./connections.ts";
 

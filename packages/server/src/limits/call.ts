@@ -27,7 +27,7 @@ export interface Arrival {
   readonly isOpenToAcl?: boolean | undefined;
   /** The role that its port gives to every certificate of the CAs for clients. */
   readonly certificateRole?: string | undefined;
-  /** @internal The role that its port gives to clients without a credential. */
+  /** The role that its port gives to clients without a credential. */
   readonly anonymousRole?: string | undefined;
   /** Names it in the audit log: `action`, and ids of the request and its trace. */
   describe(): { readonly action: string; readonly request_id?: string };

@@ -4,7 +4,7 @@
  */
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { EXPIRY_WARNING_MS_MAX } from "@caucus/node/internal";
+import { EXPIRY_WARNING_MS_MAX } from "@caucus/node";
 
 /**
  * How long before the expiry a connection stops taking calls, and ends its waits and streams. The first

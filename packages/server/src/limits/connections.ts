@@ -5,7 +5,7 @@
 
 import type { Socket } from "node:net";
 import { ConnectionRoom, type RoomCounts } from "@caucus/base";
-import type { Standing } from "@caucus/node/internal";
+import type { Standing } from "@caucus/node";
 import { ClientShares } from "./client-shares.ts";
 
 /**
@@ -40,7 +40,7 @@ export interface ConnectionLimits {
   readonly clients: number;
   /** Places for newcomers, in addition to those that clients leave free; at most 1,024. */
   readonly newcomers: number;
-  /** @internal The open files that are left for agents without gossip. Default: enough. */
+  /** The open files that are left for agents without gossip. Default: enough. */
   readonly fleet?: number;
   /** The limit to raise for more clients, as named in messages. */
   readonly limit: string;
@@ -184,7 +184,7 @@ export class Connections {
     return true;
   }
 
-  /** @internal Where a relay counts. `isOfFleet`: it carries a call of an agent that doesn't gossip. */
+  /** Where a relay counts. `isOfFleet`: it carries a call of an agent that doesn't gossip. */
   relaysOf(socket: Socket, isOfFleet: boolean): ConnectionRoom<Socket> {
     if (isOfFleet && this.agents.has(socket) && this.#fleet.enter(socket)) {
       this.#agentShares.leave(socket);

@@ -27,7 +27,7 @@ export class HostNames {
     this.#own = new Set(["localhost", ...names.map((name) => withoutRoot(name.toLowerCase()))]);
   }
 
-  /** @internal Call it for each port that is bound. */
+  /** Call it for each port that is bound. */
   listensOn({ host, port }: Address): void {
     if (parseIp(host)?.every((octet) => octet === 0)) this.#openPorts.add(port);
   }

@@ -35,7 +35,7 @@ export class ProbeLane {
     this.#slices.run(of === "watching" && !this.mayPass(socket) ? "ordinary" : of, work);
   }
 
-  /** @internal Whether a health check may overtake now. Counts it if so. */
+  /** Whether a health check may overtake now. Counts it if so. */
   mayPass(socket: Socket): boolean {
     if (this.#exempt.has(socket)) return true;
     return this.#passed.spendIfCovered(clientNetwork(socket.remoteAddress), PROBES, 1);

@@ -32,7 +32,7 @@ export interface LockRequest {
   readonly timeoutMs?: number | undefined;
   /** Aborted when the client has gone. */
   readonly gone: AbortSignal;
-  /** @internal The wait ends before the certificate of its connection does, and its claim stays. */
+  /** The wait ends before the certificate of its connection does, and its claim stays. */
   readonly context?: RequestContext;
   /** Called after each renewal. */
   readonly queued: (claim: ClaimResult) => void;

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { test } from "node:test";
-import { silentLogger } from "@caucus/base";
-import { MEMORY_MB_MIN, memorySizes, setMemory } from "@caucus/base/internal";
+import { MEMORY_MB_MIN, memorySizes, setMemory, silentLogger } from "@caucus/base";
 import { createBudgets, VIEW_BYTES } from "./budgets.ts";
 import { Reservation } from "./reservation.ts";
 

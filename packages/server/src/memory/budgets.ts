@@ -1,7 +1,6 @@
-import type { Logger } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
-import type { Standing } from "@caucus/node/internal";
-import { REQUEST_BYTES_MAX } from "../internal-defaults.ts";
+import { type Logger, MEMORY } from "@caucus/base";
+import type { Standing } from "@caucus/node";
+import { REQUEST_BYTES_MAX } from "../defaults.ts";
 import { clientShareOf } from "../limits/client-shares.ts";
 import { MemoryBudget } from "./memory-budget.ts";
 
@@ -28,7 +27,7 @@ export interface Budgets {
   readonly lists: MemoryBudget;
   /** H104: responses to unauthenticated clients. */
   readonly strangers: MemoryBudget;
-  /** @internal H104: the budgets that a caller draws on. Those above are the users'. */
+  /** H104: the budgets that a caller draws on. Those above are the users'. */
   readonly of: Readonly<Record<Standing, Readonly<Record<BudgetUse, MemoryBudget>>>>;
 }
 

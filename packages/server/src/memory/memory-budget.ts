@@ -9,13 +9,12 @@ import type { Channel } from "./read-progress.ts";
  * The first pool has a quarter of the limits. `take` and its companions use the second.
  */
 export class MemoryBudget {
-  /** @internal */
   readonly bytesMax: number;
   readonly #hasOnePool: boolean;
   readonly #pools: readonly [small: MemoryPool, medium: MemoryPool, large: MemoryPool];
   readonly #known = new WeakSet<Channel>();
 
-  /** @internal H104: a budget whose spare memory is used before this one's own. */
+  /** H104: a budget whose spare memory is used before this one's own. */
   lender: MemoryBudget | undefined;
 
   constructor(options: MemoryBudgetOptions) {
@@ -26,7 +25,7 @@ export class MemoryBudget {
     this.#pools = [new MemoryPool(small), new MemoryPool(options), new MemoryPool(options)];
   }
 
-  /** @internal The pool for a message of this size. */
+  /** The pool for a message of this size. */
   poolFor(socket: Channel, bytes: number): MemoryPool {
     const spare = this.lender?.poolFor(socket, bytes);
     if (spare?.canLend(socket, bytes) === true) return spare;

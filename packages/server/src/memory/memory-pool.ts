@@ -19,7 +19,7 @@ export interface MemoryBudgetOptions {
    * had time to read what the system has accepted. Default: never.
    */
   readonly idleMsMax?: number;
-  /** @internal Whether all sizes share one pool. */
+  /** Whether all sizes share one pool. */
   readonly hasOnePool?: boolean;
   readonly logger: Logger;
   /** Monotonic. */

@@ -1,5 +1,4 @@
-import { assert, type RoomCounts } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
+import { assert, MEMORY, type RoomCounts } from "@caucus/base";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
 import { Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";

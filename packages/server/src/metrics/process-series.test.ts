@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { noteLag } from "@caucus/base/internal";
+import { noteLag } from "@caucus/base";
 import { processRegistry } from "./process-series.ts";
 
 test("the process counts its CPU time from its start, and has no lag without samples", async () => {

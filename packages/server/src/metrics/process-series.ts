@@ -1,5 +1,5 @@
 /** Metrics of the process from Node and the operating system, under the names that dashboards expect. */
-import { takeLags } from "@caucus/base/internal";
+import { takeLags } from "@caucus/base";
 import { collectDefaultMetrics, Registry } from "prom-client";
 import { Series } from "./series.ts";
 

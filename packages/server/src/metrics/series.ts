@@ -80,7 +80,7 @@ export class Series {
     return (durationMs) => seconds.observe(durationMs / 1_000);
   }
 
-  /** @internal Like `durations`, with one label. A value of it disappears once `present` lacks it. */
+  /** Like `durations`, with one label. A value of it disappears once `present` lacks it. */
   durationsBy(
     name: string,
     help: string,

@@ -2,7 +2,7 @@
  * H43, H150: builds and sends the long responses of all APIs. Memory is reserved before anything long is
  * read, and equal requests share one response (docs/design/long-answers.md).
  */
-import { TickBudget } from "@caucus/base/internal";
+import { TickBudget } from "@caucus/base";
 import type { RequiredPermission } from "@caucus/node";
 import type { RequestContext } from "../context/request-context.ts";
 import { type Building, bytesIn, type Pieces, ResponseMemory } from "./response-memory.ts";

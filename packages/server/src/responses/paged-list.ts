@@ -1,8 +1,14 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { compareBytes } from "@caucus/kv";
-import type { KeyListing, KeyRange, KeyValues, ListOptions } from "@caucus/node";
-import { type PageEncoding, SMALL_PAGE_KEYS } from "@caucus/node/internal";
+import {
+  type KeyListing,
+  type KeyRange,
+  type KeyValues,
+  type ListOptions,
+  type PageEncoding,
+  SMALL_PAGE_KEYS,
+} from "@caucus/node";
 import { PAGE_BYTES_MIN, type ResponseMemory } from "./response-memory.ts";
 
 export interface ListSource<Page> {

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { Semaphore } from "@caucus/base/internal";
+import { Semaphore } from "@caucus/base";
 import type { MemoryBudget } from "../memory/memory-budget.ts";
 import { Reservation } from "../memory/reservation.ts";
 

@@ -15,7 +15,7 @@ export const SMALL_MESSAGE_BYTES: number = 16 * 1_024;
 
 /** How a protocol brings the messages of one watch to its client. */
 export interface WatchOutlet {
-  /** @internal Names the caller in `caucus top`. */
+  /** Names the caller in `caucus top`. */
   readonly context?: RequestContext;
   /** Watches with the same one take turns with large messages. Default: their socket. */
   readonly channel?: object;
@@ -59,7 +59,6 @@ export class WatchStream implements WatchSink {
     this.watch = keyValues.watch(request, this);
   }
 
-  /** @internal */
   measure(meter: WatchMeter): void {
     if (this.#hasEnded) meter.close();
     else this.#meter = meter;

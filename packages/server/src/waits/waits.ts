@@ -1,9 +1,7 @@
-import { CaucusError } from "@caucus/base";
-import { TickBudget } from "@caucus/base/internal";
-import type { ReadOptions } from "@caucus/node";
-import { ASKS_OTHERS_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
+import { CaucusError, TickBudget } from "@caucus/base";
+import { ASKS_OTHERS_HEADER, RETRY_FOR_HEADER, type ReadOptions } from "@caucus/node";
+import { CUT_OFF_MS } from "../defaults.ts";
 import type { RouteReply } from "../http/exchange.ts";
-import { CUT_OFF_MS } from "../internal-defaults.ts";
 import type { ServerConfig } from "../options.ts";
 import { LeaderContact } from "./leader-contact.ts";
 import { Sights } from "./sights.ts";

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { syncDirectory } from "@caucus/base/internal/files";
+import { syncDirectory } from "@caucus/base/private-files";
 import { type DataDirectory, divergedAdvice } from "../data-directory.ts";
 
 const verdictPath = ({ database }: DataDirectory): string => join(database, "OUTVOTED");

@@ -10,8 +10,8 @@ import {
   type StateRecord,
   type StateSnapshot,
   type StateStore,
+  type Tally,
 } from "@caucus/kv";
-import type { Tally } from "@caucus/kv/internal";
 import { bytesToText } from "../bytes-text.ts";
 import { GenerationInstall, type Generations } from "../generation-install.ts";
 import { type Journal, partsOf, type StorageWrite } from "../storage-write.ts";

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { syncDirectory } from "@caucus/base/internal/files";
+import { syncDirectory } from "@caucus/base/private-files";
 import { replaceFile } from "../atomic-file.ts";
 import { dataDirectory } from "../data-directory.ts";
 import { newFence } from "../fence/fence.ts";

@@ -2,8 +2,7 @@
  * What a storage engine provides: two ordered byte maps that one thread reads while another writes
  * them atomically. Stores, formats, fence and recovery are built on this, once for all engines.
  */
-import type { StateStore } from "@caucus/kv";
-import type { Tally } from "@caucus/kv/internal";
+import type { StateStore, Tally } from "@caucus/kv";
 import type { DataDirectory } from "../data-directory.ts";
 import type { Generations } from "../generation-install.ts";
 import type { EngineName, StorageCounts } from "../ports.ts";

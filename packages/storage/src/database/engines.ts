@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { makeDirectory } from "@caucus/base/internal/files";
+import { makeDirectory } from "@caucus/base/private-files";
 import { type DataDirectory, dataDirectory, inUse } from "../data-directory.ts";
 import type { EngineChoice, EngineName } from "../ports.ts";
 import { missingFlags, requireProcessor } from "../rocksdb/processor.ts";
@@ -24,10 +24,6 @@ const ENGINES = {
     load: async () => (await import("../rocksdb/rocks-engine.ts")).loadRocks(),
   },
 } as const;
-
-export function platformsOf(name: EngineName): string {
-  return ENGINES[name].platforms;
-}
 
 /** Returns the engine of a data directory, without loading it. Undefined if it has no database. */
 export function engineOf(root: string): EngineName | undefined {

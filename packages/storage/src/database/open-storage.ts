@@ -7,10 +7,9 @@
 import { randomBytes } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, MEMORY } from "@caucus/base";
 import { denialIn } from "@caucus/base/denied-access";
-import { MEMORY } from "@caucus/base/internal";
-import { makeDirectory, syncDirectory } from "@caucus/base/internal/files";
+import { makeDirectory, syncDirectory } from "@caucus/base/private-files";
 import type { MemberKey } from "@caucus/raft";
 import { keepFile, replaceFile } from "../atomic-file.ts";
 import { type DataDirectory, dataDirectory, unusable } from "../data-directory.ts";

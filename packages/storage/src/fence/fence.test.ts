@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { crc32, createSeededRng, DecodeError, nextInteger, type Rng } from "@caucus/base";
-import type { Entry, HardState } from "@caucus/raft";
-import { EMPTY_CONFIGURATION } from "@caucus/raft";
+import { EMPTY_CONFIGURATION, type Entry, type HardState } from "@caucus/raft";
 import { LogTail } from "../log/log-tail.ts";
 import { StorageImage } from "../memory/storage-image.ts";
 import type { LogWrite } from "../storage-write.ts";

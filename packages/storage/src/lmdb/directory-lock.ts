@@ -8,7 +8,7 @@
  */
 import { truncate } from "node:fs/promises";
 import { join } from "node:path";
-import { makeDirectory } from "@caucus/base/internal/files";
+import { makeDirectory } from "@caucus/base/private-files";
 import { type DataDirectory, inUse } from "../data-directory.ts";
 import { allocateLockFile, type Environment, isDamage, type Opener } from "./environment.ts";
 

@@ -1,6 +1,5 @@
 import { assert } from "@caucus/base";
-import { keyAfter } from "@caucus/kv";
-import type { Tally } from "@caucus/kv/internal";
+import { keyAfter, type Tally } from "@caucus/kv";
 import { type DataDirectory, damagedDatabase } from "../data-directory.ts";
 import type { ColumnName, CountedJournal, Database, Row, RowIterator } from "../database/engine.ts";
 import type { Generations } from "../generation-install.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { syncDirectory } from "@caucus/base/internal/files";
+import { syncDirectory } from "@caucus/base/private-files";
 import { type DataDirectory, damagedDatabase } from "../data-directory.ts";
 import type { Database, Engine } from "../database/engine.ts";
 import { lockDirectory } from "./directory-lock.ts";

@@ -10,8 +10,8 @@ import {
   type StateRecord,
   type StateSnapshot,
   type StateStore,
+  type Tally,
 } from "@caucus/kv";
-import type { Tally } from "@caucus/kv/internal";
 import { DatabaseStateStore } from "../database/database-state-store.ts";
 import type { CountedJournal, Database } from "../database/engine.ts";
 import { GENERATION_PREFIX_BYTES } from "../database/key-layout.ts";

@@ -10,8 +10,12 @@ import {
   type StoredIdentity,
 } from "../identity.ts";
 import type { OpenedStorage } from "../ports.ts";
-import type { Journal, JournalCallback, StorageWrite } from "../storage-write.ts";
-import { isSynced } from "../storage-write.ts";
+import {
+  isSynced,
+  type Journal,
+  type JournalCallback,
+  type StorageWrite,
+} from "../storage-write.ts";
 import { ImageLogStore } from "./image-log-store.ts";
 import { MemoryStateStore } from "./memory-state-store.ts";
 import { StorageImage } from "./storage-image.ts";

@@ -1,8 +1,7 @@
 /** S41: reader threads start when they are needed, and end when idle or before their database closes. */
 
 import { availableParallelism } from "node:os";
-import { CaucusError } from "@caucus/base";
-import { MEMORY, READER_BYTES } from "@caucus/base/internal";
+import { CaucusError, MEMORY, READER_BYTES } from "@caucus/base";
 import type { DataDirectory } from "../data-directory.ts";
 import type { Database } from "../database/engine.ts";
 import type { Generations } from "../generation-install.ts";

@@ -1,7 +1,7 @@
 /** What the main thread and a reader thread tell each other (docs/design/readers.md). */
 
 import type { MessagePort } from "node:worker_threads";
-import type { MemorySizes } from "@caucus/base/internal";
+import type { MemorySizes } from "@caucus/base";
 import type { DataDirectory } from "../data-directory.ts";
 import type { DatabaseHandle } from "../database/engine.ts";
 import type { EngineName } from "../ports.ts";

@@ -2,8 +2,7 @@
 
 import { getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
-import { assert, CaucusError } from "@caucus/base";
-import { setMemory } from "@caucus/base/internal";
+import { assert, CaucusError, setMemory } from "@caucus/base";
 import type { StateReader } from "@caucus/kv";
 import { loadEngine } from "../database/engines.ts";
 import type { JobStart, Loadable, StepReply } from "./reader-jobs.ts";

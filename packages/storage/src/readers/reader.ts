@@ -1,6 +1,5 @@
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
-import { CaucusError } from "@caucus/base";
-import { READER_YOUNG_GENERATION_MB } from "@caucus/base/internal";
+import { CaucusError, READER_YOUNG_GENERATION_MB } from "@caucus/base";
 import { threadFlags } from "../database/writer-script.ts";
 import { failureText } from "../storage-failure.ts";
 import type { StepReply } from "./reader-jobs.ts";

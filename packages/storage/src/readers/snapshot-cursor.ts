@@ -1,6 +1,5 @@
-import { areEqualBytes } from "@caucus/base/internal";
-import { compareBytes, keyAfter, type StateRange, type StateRecord } from "@caucus/kv";
-import { isDataKey } from "@caucus/kv/internal";
+import { areEqualBytes } from "@caucus/base";
+import { compareBytes, isDataKey, keyAfter, type StateRange, type StateRecord } from "@caucus/kv";
 import { bytesToText } from "../bytes-text.ts";
 import type { DatabaseReads, RowIterator, TextScan } from "../database/engine.ts";
 import {

@@ -1,8 +1,14 @@
 /** S40: the state as a reader thread sees it. Each step of a job reads one snapshot of the engine. */
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
-import { MEMORY } from "@caucus/base/internal";
-import type { StateRange, StateReader, StateRecord, StateStore } from "@caucus/kv";
-import { isLargeValueKey, type Tally } from "@caucus/kv/internal";
+import { MEMORY } from "@caucus/base";
+import {
+  isLargeValueKey,
+  type StateRange,
+  type StateReader,
+  type StateRecord,
+  type StateStore,
+  type Tally,
+} from "@caucus/kv";
 import { DatabaseSnapshot } from "../database/database-snapshot.ts";
 import type { DatabaseReads } from "../database/engine.ts";
 import { pooledStateKey } from "../database/key-layout.ts";

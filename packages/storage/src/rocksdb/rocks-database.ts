@@ -1,6 +1,5 @@
-import { assert } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
-import type { Tally } from "@caucus/kv/internal";
+import { assert, MEMORY } from "@caucus/base";
+import type { Tally } from "@caucus/kv";
 import { DatabaseStateStore } from "../database/database-state-store.ts";
 import type {
   ColumnName,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
-import { needs } from "@caucus/base/testing/internal";
+import { needs } from "@caucus/base/testing";
 import { blockBytes } from "./file-system.ts";
 
 const MIB = 1024 * 1024;

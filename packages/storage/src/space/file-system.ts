@@ -1,8 +1,7 @@
 import { execFile } from "node:child_process";
 import { statfs } from "node:fs/promises";
 import { promisify } from "node:util";
-import { putNewest } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
+import { MEMORY, putNewest } from "@caucus/base";
 import { type DiskRoom, defaultReserveBytes } from "./disk-state.ts";
 
 export const UNLIMITED: DiskRoom = { bytes: Infinity, inodes: Infinity };

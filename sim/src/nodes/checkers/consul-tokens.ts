@@ -1,4 +1,4 @@
-import type { AclAccess, AclLevel } from "@caucus/kv/internal";
+import type { AclAccess, AclLevel } from "@caucus/kv";
 import type { LogIndex } from "@caucus/raft";
 import type { Report } from "../../kernel/violation.ts";
 

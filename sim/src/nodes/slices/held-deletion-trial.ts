@@ -3,8 +3,15 @@
  * has certainly not waited for it, whatever the network and the disks take.
  */
 import { CaucusError } from "@caucus/base";
-import { type Command, claimKey, type KeyRange, readLease, STATE_LEVEL } from "@caucus/kv";
-import { leaseOfSession, openDeletion } from "@caucus/kv/internal";
+import {
+  type Command,
+  claimKey,
+  type KeyRange,
+  leaseOfSession,
+  openDeletion,
+  readLease,
+  STATE_LEVEL,
+} from "@caucus/kv";
 import type { WriteOptions, WriteResult } from "@caucus/node";
 import type { Dice } from "../../kernel/dice.ts";
 import { keyBytes } from "../../raft/client-wire.ts";

@@ -1,7 +1,6 @@
 /** Clients of whole nodes that fill ranges, delete them in slices, and read them meanwhile, through any node. */
 import { CaucusError } from "@caucus/base";
-import { type Command, listLeases, readStateLevel, STATE_LEVEL } from "@caucus/kv";
-import { openDeletion } from "@caucus/kv/internal";
+import { type Command, listLeases, openDeletion, readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import type { WriteOptions } from "@caucus/node";
 import type { ClusterId } from "@caucus/raft";
 import { Dice } from "../../kernel/dice.ts";

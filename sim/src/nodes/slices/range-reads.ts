@@ -1,6 +1,5 @@
 /** The ways to read keys through a node, each with what it must find. */
-import { claimRange, type KeyEntry, type KeyRange, rangeOf } from "@caucus/kv";
-import { leaseOfSession } from "@caucus/kv/internal";
+import { claimRange, type KeyEntry, type KeyRange, leaseOfSession, rangeOf } from "@caucus/kv";
 import type { ReadOptions } from "@caucus/node";
 import type { ClusterNode } from "@caucus/node/testing";
 import { keyText } from "../../kernel/state-image.ts";

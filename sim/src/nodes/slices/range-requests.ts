@@ -1,7 +1,6 @@
 /** Sends requests about ranges to the nodes of one cluster, and shows each answer to the checker. */
 import { CaucusError } from "@caucus/base";
-import { type Command, decodeCommand, openEnvelope } from "@caucus/kv";
-import { openDeletion } from "@caucus/kv/internal";
+import { type Command, decodeCommand, openDeletion, openEnvelope } from "@caucus/kv";
 import type { ReadOptions, WriteOptions, WriteResult } from "@caucus/node";
 import type { ClusterId, RaftDriver } from "@caucus/raft";
 import type { ReferenceState } from "../../raft/reference-state.ts";

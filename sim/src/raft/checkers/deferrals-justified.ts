@@ -4,15 +4,16 @@ import {
   type KeyEntry,
   type KeyRange,
   listRecords,
+  type OpenDeletion,
   prefixEnd,
   rangeOf,
   readLease,
   readLock,
   readQuotas,
+  readSpaceUse,
   requiredPermissions,
   type StateReader,
 } from "@caucus/kv";
-import { type OpenDeletion, readSpaceUse } from "@caucus/kv/internal";
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import { deferralOf, isAhead, type SlicedStep } from "../slices/sliced-state.ts";

@@ -1,5 +1,4 @@
-import { backupPages, currentRevision, readEvents, type StateReader } from "@caucus/kv";
-import { eventsKey } from "@caucus/kv/internal";
+import { backupPages, currentRevision, eventsKey, readEvents, type StateReader } from "@caucus/kv";
 import { StateImage } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import type { RaftChecker } from "./raft-checker.ts";

@@ -6,6 +6,7 @@ import {
   type Command,
   type CommandResult,
   encodeEnvelope,
+  eventsKey,
   type KeyRecord,
   type Operation,
   PendingState,
@@ -14,7 +15,6 @@ import {
   type StateReader,
   type Txn,
 } from "@caucus/kv";
-import { eventsKey } from "@caucus/kv/internal";
 import type { WatchEvent, WatchMessage } from "@caucus/node";
 import { type AppliedEntry, EMPTY_CONFIGURATION, type Entry } from "@caucus/raft";
 import { LogImage } from "../../kernel/log-image.ts";

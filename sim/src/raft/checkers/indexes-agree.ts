@@ -1,12 +1,14 @@
 import { encodeUtf8, finishSteps } from "@caucus/base";
 import {
+  EventIndex,
+  isInside,
+  KeyCounts,
   type KeyRange,
   type RevisionEvents,
   readEvents,
   STATE_LEVEL,
   type StateReader,
 } from "@caucus/kv";
-import { EventIndex, isInside, KeyCounts } from "@caucus/kv/internal";
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import type { ReferenceState } from "../reference-state.ts";

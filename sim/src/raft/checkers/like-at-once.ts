@@ -2,16 +2,17 @@
 import { inspect } from "node:util";
 import {
   type CommandResult,
+  decodeStamp,
   encodeResult,
   isSwept,
   listLeaseKeys,
   listLeases,
   readCounters,
   readEvents,
+  resultOfDeletion,
   type StateReader,
   type StateRecord,
 } from "@caucus/kv";
-import { decodeStamp, resultOfDeletion } from "@caucus/kv/internal";
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import { deferralOf, type SlicedStep } from "../slices/sliced-state.ts";

@@ -5,11 +5,11 @@ import {
   type Configuration,
   EMPTY_CONFIGURATION,
   type Entry,
-  encodeConfiguration,
   type LogBatch,
   type Message,
   type SnapshotMeta,
 } from "@caucus/raft";
+import { encodeConfiguration } from "@caucus/raft/internal";
 import { LogImage } from "../../kernel/log-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import type { ObservedStatus } from "../observed-status.ts";

@@ -1,5 +1,5 @@
 import type { LogIndex, MemberKey, SnapshotMeta } from "@caucus/raft";
-import { decodeConfiguration } from "@caucus/raft";
+import { decodeConfiguration } from "@caucus/raft/internal";
 import type { Report } from "../../kernel/violation.ts";
 import type { CommittedLog } from "./committed-log.ts";
 import type { ObservedNode, RaftChecker } from "./raft-checker.ts";

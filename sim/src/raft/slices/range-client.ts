@@ -3,15 +3,19 @@
  * commands: it sends a deferred one again, with a count if that is asked for. The reference judges the answers.
  */
 import { finishSteps } from "@caucus/base";
-import type { KeyRange, SessionTag } from "@caucus/kv";
-import { type Command, type CommandResult, readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import {
+  type Command,
+  type CommandResult,
   estimateDeletion,
+  type KeyRange,
   mayBeSliced,
   readSpaceUse,
+  readStateLevel,
+  type SessionTag,
   SpaceMeter,
+  STATE_LEVEL,
   THRESHOLDS,
-} from "@caucus/kv/internal";
+} from "@caucus/kv";
 import { Dice } from "../../kernel/dice.ts";
 import { attempt, attemptOf, type ClientAttempt } from "../client-attempt.ts";
 import type { RaftCluster } from "../raft-machine.ts";

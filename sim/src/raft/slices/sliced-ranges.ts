@@ -2,8 +2,7 @@
  * Range deletions in a simulation of Raft: their clients, and a leader that is slow to propose the slices. Random faults
  * let few writes through, so the clients return once the cluster is at rest, and meet one fault after another.
  */
-import { STATE_LEVEL } from "@caucus/kv";
-import { openDeletion, THRESHOLDS } from "@caucus/kv/internal";
+import { openDeletion, STATE_LEVEL, THRESHOLDS } from "@caucus/kv";
 import type { MemberKey } from "@caucus/raft";
 import { Dice } from "../../kernel/dice.ts";
 import type { WatchedRange } from "../checkers/client-checker.ts";

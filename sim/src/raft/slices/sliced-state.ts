@@ -7,20 +7,18 @@ import {
   applyEnvelope,
   type Command,
   type CommandResult,
+  type Deferral,
   decodeCommand,
   encodeCommand,
   type LeaderStamps,
-  openEnvelope,
-  PendingState,
-  wrapCommand,
-} from "@caucus/kv";
-import {
-  type Deferral,
   type OpenDeletion,
   openDeletion,
+  openEnvelope,
+  PendingState,
   type Slicing,
   spendSpace,
-} from "@caucus/kv/internal";
+  wrapCommand,
+} from "@caucus/kv";
 import type { Entry, LogIndex } from "@caucus/raft";
 import { keyText, type StateImage } from "../../kernel/state-image.ts";
 import { REAL_THRESHOLDS, withThresholds } from "../../kernel/thresholds.ts";

@@ -1,12 +1,12 @@
 /** V1, K124: a copy shows only states that the cluster has had, and an index names one answer. */
-import type { StateReader } from "@caucus/kv";
 import {
   decodeRegistryRow,
   hiddenAfterMs,
   type Instance,
   type RegistryNode,
   readRegistryHead,
-} from "@caucus/kv/registry";
+  type StateReader,
+} from "@caucus/kv";
 import type { Catalog } from "@caucus/registry";
 import type { Report } from "../../kernel/violation.ts";
 import { SERVICES } from "../registry-world.ts";

@@ -1,6 +1,6 @@
 /** V3 to V6, V22: the leader marks a node down only after its full time, and not amid a mass silence. */
-import type { RegistryNode } from "@caucus/kv/registry";
-import { factsOf } from "@caucus/registry/internal";
+import type { RegistryNode } from "@caucus/kv";
+import { factsOf } from "@caucus/registry";
 import type { Report } from "../../kernel/violation.ts";
 
 /** Times are those of the leader's process, without its stalls. */

@@ -1,5 +1,5 @@
 /** V11: a name goes to another address only after its holder is down or has left. */
-import type { RegistryNode } from "@caucus/kv/registry";
+import type { RegistryNode } from "@caucus/kv";
 import type { Report } from "../../kernel/violation.ts";
 
 export class NamesStay {

@@ -1,5 +1,5 @@
 /** K123: a node's claim or report takes no effect after a later one has. */
-import type { RegistryCommand } from "@caucus/kv/registry";
+import type { RegistryCommand } from "@caucus/kv";
 import type { Report } from "../../kernel/violation.ts";
 import { NAMESAKE } from "../registry-world.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EMPTY_REGISTRY, type RegistryNode } from "@caucus/kv/registry";
+import { EMPTY_REGISTRY, type RegistryNode } from "@caucus/kv";
 import type { ServiceEntry } from "@caucus/registry";
 import type { Report } from "../../kernel/violation.ts";
 import { NAMESAKE } from "../registry-world.ts";

@@ -3,8 +3,7 @@
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { constants, gunzipSync } from "node:zlib";
-import { CaucusError, printable } from "@caucus/base";
-import { otherThanAuditLog, SIGNATURE_BYTES } from "@caucus/base/internal";
+import { CaucusError, otherThanAuditLog, printable, SIGNATURE_BYTES } from "@caucus/base";
 import {
   type AnySchema,
   type CliCommand,
@@ -13,8 +12,8 @@ import {
   ExitError,
   type FlagsOf,
   print,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { StoredAuditHead } from "@caucus/client";
 import { lastAuditLine, verifyAudit } from "@caucus/security";
 

@@ -8,8 +8,8 @@ import {
   ExitError,
   print,
   tableText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { AccessQuestion } from "@caucus/client";
 import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { etcdUsersSetting } from "./auth-settings.ts";

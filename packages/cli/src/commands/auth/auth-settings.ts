@@ -1,4 +1,4 @@
-import { accessOptions, askNodes, type ClientFlags } from "@caucus/cli-base/internal/client";
+import { accessOptions, askNodes, type ClientFlags } from "@caucus/cli-base/client";
 
 /** Whether the cluster follows etcd's rules for users. With `wanted`, that is set first. */
 export async function etcdUsersSetting(flags: ClientFlags, wanted?: boolean): Promise<boolean> {

@@ -1,5 +1,5 @@
 /** How `caucus auth` reads and prints lists, dates and limits. */
-import type { IntegerOption } from "@caucus/cli-base/internal";
+import type { IntegerOption } from "@caucus/cli-base";
 
 export function namesIn(list: string | undefined): readonly string[] {
   return list?.split(",").map((name) => name.trim()) ?? [];

@@ -1,6 +1,6 @@
 /** Reads lines of NAME:PASSWORD. No message quotes a line: it may be all password. */
 import { printable } from "@caucus/base";
-import { ExitError, jsonOf } from "@caucus/cli-base/internal";
+import { ExitError, jsonOf } from "@caucus/cli-base";
 
 export interface PasswordLine {
   /** With `user:`. */

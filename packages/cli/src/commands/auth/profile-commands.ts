@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { makeDirectory, saveText } from "@caucus/base/internal/files";
+import { makeDirectory, saveText } from "@caucus/base/private-files";
 import {
   type CliCommand,
   defineCommand,
@@ -12,7 +12,7 @@ import {
   jsonText,
   print,
   tableText,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import {
   CLIENT_SCHEMA,
   clientOf,
@@ -21,7 +21,7 @@ import {
   profileDirectory,
   profilePath,
   readProfile,
-} from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base/client";
 
 const NAME = { name: "NAME", doc: "The name of the profile." } as const;
 

@@ -9,8 +9,8 @@ import {
   ExitError,
   print,
   tableText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/client";
 import type { QuotaView } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";

@@ -8,8 +8,8 @@ import {
   optionName,
   print,
   tableText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { GrantView, RoleContent } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { limitOption, namesIn } from "./auth-text.ts";

@@ -10,8 +10,8 @@ import {
   print,
   tableText,
   withPrivateOutput,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import { defineChange } from "../client/fence.ts";
 import { UNITS_MS } from "../locks/lease-arguments.ts";
 import { dateText, namesIn, namesText } from "./auth-text.ts";

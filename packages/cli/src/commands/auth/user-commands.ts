@@ -11,8 +11,8 @@ import {
   readFailureText,
   readTextFile,
   tableText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import { givenValue } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";
 import { namesIn, namesText } from "./auth-text.ts";

@@ -17,12 +17,18 @@ import {
   withPrivateOutput,
   withProgress,
   withTemporaryFolder,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
-import { bytesWithProgress, chunksOf, interruptible } from "@caucus/cli-base/internal/process";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/client";
+import { bytesWithProgress, chunksOf, interruptible } from "@caucus/cli-base/process";
 import type { BackupOptions, Client } from "@caucus/client";
-import { type BackupSummary, readBackup, readManifest, restoreBackup } from "@caucus/node";
-import { copyBackup, saveBackup } from "@caucus/node/internal";
+import {
+  type BackupSummary,
+  copyBackup,
+  readBackup,
+  readManifest,
+  restoreBackup,
+  saveBackup,
+} from "@caucus/node";
 import { dateText } from "../auth/auth-text.ts";
 import { manifestText, summaryText } from "./backup-text.ts";
 

@@ -1,4 +1,4 @@
-import { tableText, timeText } from "@caucus/cli-base/internal";
+import { tableText, timeText } from "@caucus/cli-base";
 import type { BackupManifest, BackupSummary } from "@caucus/node";
 
 function manifestRows(manifest: BackupManifest): string[][] {

@@ -9,8 +9,8 @@ import {
   directoryFailed,
   ExitError,
   newClusterText,
-} from "@caucus/cli-base/internal";
-import { chunksOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
+} from "@caucus/cli-base";
+import { chunksOf, firstLine, interruptible } from "@caucus/cli-base/process";
 import { type Member, recoverCluster, type Survivor } from "@caucus/node";
 import { dateText } from "../auth/auth-text.ts";
 import { REVOKE_TOKENS } from "./restore-command.ts";

@@ -6,9 +6,9 @@ import {
   FIRST_NODE_SCHEMA,
   newClusterText,
   print,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
-import { bytesWithProgress, interruptible, tuneCollector } from "@caucus/cli-base/internal/process";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA } from "@caucus/cli-base/client";
+import { bytesWithProgress, interruptible, tuneCollector } from "@caucus/cli-base/process";
 import { restoreBackup } from "@caucus/node";
 import { BACKUP_FILE } from "./backup-commands.ts";
 import { summaryText } from "./backup-text.ts";

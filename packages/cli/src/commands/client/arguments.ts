@@ -2,7 +2,7 @@
 import { fstatSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { CaucusError, isInRange } from "@caucus/base";
-import { type ByteSource, ExitError } from "@caucus/cli-base/internal";
+import { type ByteSource, ExitError } from "@caucus/cli-base";
 import { VALUE_BYTES_MAX } from "@caucus/client";
 
 export const KEY = { name: "KEY", doc: "1 to 3,900 bytes of UTF-8." } as const;

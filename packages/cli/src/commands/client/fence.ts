@@ -9,8 +9,8 @@ import {
   ExitError,
   exitNameOf,
   type FlagsOf,
-} from "@caucus/cli-base/internal";
-import { type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { type ClientFlags, clientOf } from "@caucus/cli-base/client";
 import type { WriteOptions } from "@caucus/client";
 
 export const FENCE_SCHEMA = {

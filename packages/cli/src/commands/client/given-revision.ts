@@ -6,7 +6,7 @@ import {
   parseTime,
   type RevisionOption,
   timeText,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import type { Client } from "@caucus/client";
 
 /** A revision, or the text of a time. */

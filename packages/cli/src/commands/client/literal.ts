@@ -1,6 +1,6 @@
 /** Arguments that are valid, but that other tools, and so most users, mean differently. */
 import { CaucusError, printable } from "@caucus/base";
-import { ExitError, type FlagOption } from "@caucus/cli-base/internal";
+import { ExitError, type FlagOption } from "@caucus/cli-base";
 import type { Client, ListOptions } from "@caucus/client";
 
 /** The option `literal` of a command that takes a prefix. */

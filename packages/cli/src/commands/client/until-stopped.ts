@@ -1,5 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import { type CommandContext, EXIT_CODES } from "@caucus/cli-base/internal";
+import { type CommandContext, EXIT_CODES } from "@caucus/cli-base";
 
 /** The options of a call of the client that lasts until the user ends it. */
 export interface Lasting {
@@ -16,7 +16,7 @@ export async function untilStopped(
   work: (options: Lasting) => Promise<unknown>,
 ): Promise<"ok"> {
   // Load on demand: most commands of `caucus kv` end by themselves.
-  const { watchStopSignals } = await import("@caucus/cli-base/internal/process");
+  const { watchStopSignals } = await import("@caucus/cli-base/process");
   const stopping = new AbortController();
   const stop = watchStopSignals({ again: () => process.exit(EXIT_CODES.interrupted.code) });
   void stop.requested.then(() => stopping.abort());

@@ -13,8 +13,8 @@ import {
   defineCommandGroup,
   forDemos,
   jsonText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/client";
 import type { Client, ClusterView, MembershipReceipt } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { LOCAL_COMMANDS } from "../local/local-commands.ts";

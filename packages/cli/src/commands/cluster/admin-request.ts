@@ -1,7 +1,7 @@
 /** Shared by the commands that manage the members of a cluster. */
 
-import { type AnySchema, ExitError } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, type ClientFlags, endpointAt } from "@caucus/cli-base/internal/client";
+import { type AnySchema, ExitError } from "@caucus/cli-base";
+import { CLIENT_SCHEMA, type ClientFlags, endpointAt } from "@caucus/cli-base/client";
 import type { Client, ClusterView } from "@caucus/client";
 import { viewsBehind } from "./node-reports.ts";
 

@@ -1,8 +1,8 @@
 /** `caucus top` and `caucus kv usage`. */
 
 import { printable } from "@caucus/base";
-import { type CliCommand, defineCommand, print, tableText } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+import { type CliCommand, defineCommand, print, tableText } from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { ThrottleView, TopView, TrafficView, UsageView } from "@caucus/client";
 import { LITERAL_PREFIX, refuseWildcard } from "../client/literal.ts";
 

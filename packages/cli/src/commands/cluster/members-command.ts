@@ -1,5 +1,5 @@
-import { type CliCommand, defineCommand, jsonText, tableText } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+import { type CliCommand, defineCommand, jsonText, tableText } from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { KnownMember } from "@caucus/client";
 
 /** `caucus members`: lists all nodes that the responding node knows of. */

@@ -1,5 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import { ExitError, exitNameOf } from "@caucus/cli-base/internal";
+import { ExitError, exitNameOf } from "@caucus/cli-base";
 import type { Client, ClusterView, MemberView } from "@caucus/client";
 
 /** The answer of a member of the cluster, or of a non-member at one of the given endpoints. */

@@ -1,6 +1,6 @@
 import { printable } from "@caucus/base";
-import { type CliCommand, jsonText } from "@caucus/cli-base/internal";
-import { clientOf } from "@caucus/cli-base/internal/client";
+import { type CliCommand, jsonText } from "@caucus/cli-base";
+import { clientOf } from "@caucus/cli-base/client";
 import type { ClusterView, MembershipPolicy } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";

@@ -8,13 +8,8 @@ import {
   type ExitName,
   jsonText,
   tableText,
-} from "@caucus/cli-base/internal";
-import {
-  CLIENT_SCHEMA,
-  type ClientFlags,
-  clientOf,
-  endpointAt,
-} from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf, endpointAt } from "@caucus/cli-base/client";
 import type { Client, ClusterView } from "@caucus/client";
 import { bestView, type NodeReport, noAnswer, reportOf, viewsBehind } from "./node-reports.ts";
 

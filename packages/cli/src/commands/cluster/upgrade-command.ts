@@ -5,8 +5,8 @@ import {
   defineCommandGroup,
   jsonText,
   tableText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 
 const STATUS: CliCommand = defineCommand({
   name: "cluster upgrade status",

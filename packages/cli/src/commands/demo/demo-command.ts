@@ -1,7 +1,7 @@
 /** `caucus demo`: a cluster of three processes in one terminal. None of them outlives the demo. */
 
 import { join, resolve } from "node:path";
-import { makeDirectory, saveText } from "@caucus/base/internal/files";
+import { makeDirectory, saveText } from "@caucus/base/private-files";
 import {
   type AnySchema,
   type CliCommand,
@@ -13,9 +13,9 @@ import {
   type FlagsOf,
   forDemos,
   withoutOwnVariables,
-} from "@caucus/cli-base/internal";
-import { watchStopSignals } from "@caucus/cli-base/internal/process";
-import { LOG_SCHEMA } from "@caucus/daemon/internal/options";
+} from "@caucus/cli-base";
+import { watchStopSignals } from "@caucus/cli-base/process";
+import { LOG_SCHEMA } from "@caucus/daemon/options";
 import { argumentsOf, clientFor, type StartNodeOptions } from "../../launch/child-node.ts";
 import { createAdminToken, createSecretFiles } from "../../launch/cluster-credentials.ts";
 import { describeExit, type NodeExit, spawnNode } from "../../launch/spawn-node.ts";

@@ -1,7 +1,7 @@
 /** The output of the demo: its own lines, and the log lines of its nodes. */
-import { shellWord } from "@caucus/base/internal";
-import type { Environment } from "@caucus/cli-base/internal";
-import { createLinePrinter, type TextSink, wantsColour } from "@caucus/cli-base/internal/logger";
+import { shellWord } from "@caucus/base";
+import type { Environment } from "@caucus/cli-base";
+import { createLinePrinter, type TextSink, wantsColour } from "@caucus/cli-base/logger";
 import { HOST } from "./demo-ports.ts";
 
 /** ANSI colours of the prefixes, one per node, then the demo's own. */

@@ -2,8 +2,8 @@
 
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { type AnySchema, ExitError, type FlagsOf } from "@caucus/cli-base/internal";
-import { checkPorts, whyNotListen } from "@caucus/cli-base/internal/process";
+import { type AnySchema, ExitError, type FlagsOf } from "@caucus/cli-base";
+import { checkPorts, whyNotListen } from "@caucus/cli-base/process";
 
 /** How many nodes the demo runs. */
 export const DEMO_NODES = 3;

@@ -1,12 +1,7 @@
 /** Lists the stored records of Consul's ACLs that may not mean what their authors think. */
 
-import {
-  accessOptions,
-  askNode,
-  type ClientFlags,
-  endpointAt,
-} from "@caucus/cli-base/internal/client";
-import type { AclMistake } from "@caucus/consul/internal";
+import { accessOptions, askNode, type ClientFlags, endpointAt } from "@caucus/cli-base/client";
+import type { AclMistake } from "@caucus/consul";
 import { type Finding, findingsOf, ok, warning } from "./finding.ts";
 import type { Survey } from "./survey.ts";
 

@@ -1,6 +1,6 @@
 /** Judges the agents among the given endpoints. The survey misses them, since they pass its requests on. */
 
-import { accessOptions, askNode, type ClientFlags } from "@caucus/cli-base/internal/client";
+import { accessOptions, askNode, type ClientFlags } from "@caucus/cli-base/client";
 import { createClient } from "@caucus/client";
 import { type Finding, findingsOf, ok, problem, type Verdict, warning } from "./finding.ts";
 import { checkClients, judgeConsulFiles, judgeOwnCertificate } from "./node-checks.ts";

@@ -3,8 +3,8 @@ import { readdir, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
-import { deniedDirectory, ExitError, systemCode } from "@caucus/cli-base/internal";
-import { MEMBER_FILES, openFilesMax, runtimeWarnings } from "@caucus/daemon/internal/machine";
+import { deniedDirectory, ExitError, systemCode } from "@caucus/cli-base";
+import { MEMBER_FILES, openFilesMax, runtimeWarnings } from "@caucus/daemon/machine";
 import {
   examineSpace,
   examineStorage,

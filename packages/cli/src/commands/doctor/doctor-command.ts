@@ -7,7 +7,7 @@ import {
   type FlagsOf,
   print,
   type Sources,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import { STATUS_SCHEMA } from "../cluster/status-command.ts";
 import { judgeAcls } from "./acl-checks.ts";
 import { judgeAgents, MEMBERS_UNCHECKED } from "./agent-checks.ts";

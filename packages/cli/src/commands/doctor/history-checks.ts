@@ -1,5 +1,5 @@
 /** What a node's metrics say about the disk space that the history takes, or may take. */
-import { historyAdvice } from "@caucus/node/internal";
+import { historyAdvice } from "@caucus/node";
 import { type Verdict, warning } from "./finding.ts";
 import type { Scrape } from "./survey.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { runtimeWarnings } from "@caucus/daemon/internal/machine";
+import { runtimeWarnings } from "@caucus/daemon/machine";
 import { judgeSpace } from "./machine-rules.ts";
 
 test("versions of Node.js without the fixes are told from those with them", () => {

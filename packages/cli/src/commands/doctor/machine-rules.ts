@@ -1,5 +1,5 @@
 /** What counts as too little or too slow, for a running node and for a data directory alike. */
-import { RAISE_LIMIT } from "@caucus/daemon/internal/machine";
+import { RAISE_LIMIT } from "@caucus/daemon/machine";
 import { durationText, ok, problem, type Verdict, warning } from "./finding.ts";
 
 /** An SSD needs a few ms, and a spinning disk about ten. */

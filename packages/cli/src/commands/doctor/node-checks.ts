@@ -1,5 +1,5 @@
 /** What can be said about one running node. A check says nothing if the node lacks its metrics. */
-import { runtimeWarnings } from "@caucus/daemon/internal/machine";
+import { runtimeWarnings } from "@caucus/daemon/machine";
 import { durationText, ok, problem, type Verdict, warning } from "./finding.ts";
 import { adviceOnHistory } from "./history-checks.ts";
 import { FASTER_DISK, judgeFsync, judgeOpenFiles, judgeSpace } from "./machine-rules.ts";

@@ -7,7 +7,7 @@ import {
   type ClientFlags,
   endpointAt,
   type NodeRequest,
-} from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base/client";
 import {
   type Client,
   type ClusterView,

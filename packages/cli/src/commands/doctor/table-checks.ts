@@ -1,4 +1,4 @@
-import { NEARLY_FULL_RATIO } from "@caucus/node/internal";
+import { NEARLY_FULL_RATIO } from "@caucus/node";
 import { ok, problem, type Verdict } from "./finding.ts";
 import type { Scrape } from "./survey.ts";
 

@@ -1,8 +1,8 @@
 /** `caucus export`: the keys of a prefix at one revision, without those that would not last; or a snapshot for etcd. */
-import { type CliCommand, defineCommand, withPrivateOutput } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
-import { bytesWithProgress } from "@caucus/cli-base/internal/process";
-import { ACCEPT_LOSSES_OPTION } from "@caucus/migrate/internal";
+import { type CliCommand, defineCommand, withPrivateOutput } from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
+import { bytesWithProgress } from "@caucus/cli-base/process";
+import { ACCEPT_LOSSES_OPTION } from "@caucus/migrate";
 import { resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { LITERAL_PREFIX } from "../client/literal.ts";
 import { BACKUP_OPTION, withKeySource } from "../undo/backup-option.ts";
@@ -104,7 +104,7 @@ export const EXPORT_COMMAND: CliCommand = defineCommand({
     if (flags.etcdSnapshot !== undefined) {
       // Both load the code of a node, which printing keys does not need.
       const { downloadBackup } = await import("../backup/backup-commands.ts");
-      const { exportEtcdFile } = await import("@caucus/migrate/internal/to-etcd-file");
+      const { exportEtcdFile } = await import("@caucus/migrate/to-etcd-file");
       const { backup } = flags;
       const source =
         backup === undefined

@@ -1,12 +1,12 @@
 /** Prints the keys of a prefix at one revision, without those that would not last. */
 
-import { isFlagOfLock } from "@caucus/base/internal";
+import { isFlagOfLock } from "@caucus/base";
 import {
   type CommandContext,
   createProgressBar,
   keysText,
   type WriteOutput,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import type { ListEntry } from "@caucus/client";
 import {
   acceptedLines,
@@ -17,7 +17,7 @@ import {
   lineOf,
   Notes,
   refuseLosses,
-} from "@caucus/migrate/internal";
+} from "@caucus/migrate";
 import { refuseWildcard } from "../client/literal.ts";
 import { type KeySource, lastingOf } from "../undo/key-source.ts";
 

@@ -5,8 +5,7 @@ import { createReadStream, existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { CaucusError, printable } from "@caucus/base";
-import { isOfBolt, SIGNATURE_BYTES } from "@caucus/base/internal";
+import { CaucusError, isOfBolt, printable, SIGNATURE_BYTES } from "@caucus/base";
 import {
   type AnySchema,
   type CliCommand,
@@ -24,8 +23,8 @@ import {
   type Sources,
   shownValue,
   systemCode,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { Client } from "@caucus/client";
 import {
   ACCEPT_LOSSES_OPTION,
@@ -41,7 +40,7 @@ import {
   readInput,
   refuseLosses,
   TARGET_SCHEMA,
-} from "@caucus/migrate/internal";
+} from "@caucus/migrate";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { clusterSource } from "../undo/key-source.ts";
 import { ENCRYPTION_CHECKED_OPTION } from "../undo/kubernetes-encryption.ts";
@@ -130,18 +129,11 @@ export const IMPORT_COMMAND: CliCommand = defineCommand({
     const isSnapshot = file !== undefined && (await isOfEtcd(file, sources));
     refuseOtherForms(flags, file, sources, isSnapshot);
     if (isSnapshot)
-      return (await import("@caucus/migrate/internal/from-etcd-file")).importEtcdFile(
-        file,
-        flags,
-        context,
-      );
+      return (await import("@caucus/migrate/from-etcd-file")).importEtcdFile(file, flags, context);
     if (flags.fromConsul !== undefined)
-      return (await import("@caucus/migrate/internal/from-consul")).importFromConsul(
-        flags,
-        context,
-      );
+      return (await import("@caucus/migrate/from-consul")).importFromConsul(flags, context);
     if (file === undefined)
-      return (await import("@caucus/migrate/internal/from-etcd")).importFromEtcd(flags, context);
+      return (await import("@caucus/migrate/from-etcd")).importFromEtcd(flags, context);
     const lock = fenceOf(flags);
     const bar = createProgressBar({ sink: context.stderr });
     try {

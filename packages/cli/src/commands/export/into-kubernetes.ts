@@ -1,8 +1,8 @@
 /** An import into the keys of a Kubernetes takes the same care as a revert. Into an empty prefix, it needs none. */
 import { CaucusError, printable } from "@caucus/base";
-import { ExitError } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base";
 import type { Client } from "@caucus/client";
-import type { ImportedKey } from "@caucus/migrate/internal";
+import type { ImportedKey } from "@caucus/migrate";
 import { clusterSource } from "../undo/key-source.ts";
 import {
   CHECK_ENCRYPTION,

@@ -1,8 +1,8 @@
 /** An import goes through ordinary transactions, so that rights, quotas and fences hold. */
 import type { TxnBody, TxnConditionBody, TxnOperationBody } from "@caucus/api";
-import { ExitError } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base";
 import { type Keys, VALUE_BYTES_MAX, type WriteOptions } from "@caucus/client";
-import type { ImportedKey, Unit } from "@caucus/migrate/internal";
+import type { ImportedKey, Unit } from "@caucus/migrate";
 import type { KubernetesRoots } from "./into-kubernetes.ts";
 
 /** A key takes up to three of the 1,024 conditions and operations of a transaction. */

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import type { Client } from "@caucus/client";
-import { type LaterWrites, laterWritesLost } from "@caucus/migrate/internal";
+import { type LaterWrites, laterWritesLost } from "@caucus/migrate";
 
 /** So many keys and users are named, and so many revisions are searched for them. */
 const NAMED_MAX = 5;

@@ -13,8 +13,8 @@ import {
   printLines,
   shownValue,
   tableText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { Change, Client } from "@caucus/client";
 import { KEY } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";

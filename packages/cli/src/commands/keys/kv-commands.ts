@@ -12,8 +12,8 @@ import {
   jsonText,
   shownValue,
   tableText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { Client, ListEntry } from "@caucus/client";
 import { KEY, missingKey } from "../client/arguments.ts";
 import { resolveRevision, revisionOption } from "../client/given-revision.ts";

@@ -13,8 +13,8 @@ import {
   jsonText,
   print,
   shownValue,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type {
   BranchResult,
   Client,

@@ -1,7 +1,7 @@
 import { closeSync, existsSync, lstatSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { ExitError } from "@caucus/cli-base/internal";
-import { whyNotListen } from "@caucus/cli-base/internal/process";
+import { ExitError } from "@caucus/cli-base";
+import { whyNotListen } from "@caucus/cli-base/process";
 import { type LocalNode, openLog } from "./cluster-directory.ts";
 import type { NodeConf } from "./node-conf.ts";
 import { processStateOf, removePid } from "./node-pid.ts";

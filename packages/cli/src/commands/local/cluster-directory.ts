@@ -2,7 +2,7 @@
 
 import { constants, openSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { type AnySchema, ExitError, type FlagsOf, systemCode } from "@caucus/cli-base/internal";
+import { type AnySchema, ExitError, type FlagsOf, systemCode } from "@caucus/cli-base";
 
 const DEFAULT_CONF_DIR = "conf";
 

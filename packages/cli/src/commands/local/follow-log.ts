@@ -1,7 +1,7 @@
 import { open, stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { terminalText } from "@caucus/base/internal";
-import type { ByteSink } from "@caucus/cli-base/internal";
+import { terminalText } from "@caucus/base";
+import type { ByteSink } from "@caucus/cli-base";
 
 const POLL_MS = 200;
 const CHUNK_BYTES = 64 * 1_024;

@@ -10,8 +10,8 @@ import {
   defineCommand,
   EXIT_CODES,
   jsonText,
-} from "@caucus/cli-base/internal";
-import { watchStopSignals } from "@caucus/cli-base/internal/process";
+} from "@caucus/cli-base";
+import { watchStopSignals } from "@caucus/cli-base/process";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { cleanData, cleanLogs } from "./clean-files.ts";
 import { DIRECTORY_SCHEMA, type LocalNode, nodeNamed } from "./cluster-directory.ts";

@@ -7,9 +7,9 @@ import {
   readEnvironment,
   secretSourceOf,
   unwrap,
-} from "@caucus/cli-base/internal";
-import { clientOf } from "@caucus/cli-base/internal/client";
-import { readConfigLayer, readConfigText } from "@caucus/cli-base/internal/config-file";
+} from "@caucus/cli-base";
+import { clientOf } from "@caucus/cli-base/client";
+import { readConfigLayer, readConfigText } from "@caucus/cli-base/config-file";
 import type { Client } from "@caucus/client";
 import {
   type Addresses,
@@ -17,7 +17,7 @@ import {
   NODE_SCHEMA,
   type NodeFlags,
   resolveMemberSettings,
-} from "@caucus/daemon/internal/options";
+} from "@caucus/daemon/options";
 import type { LocalNode } from "./cluster-directory.ts";
 
 /** The settings of a node that other processes need. */

@@ -5,7 +5,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { systemCode } from "@caucus/cli-base/internal";
+import { systemCode } from "@caucus/cli-base";
 import type { LocalNode } from "./cluster-directory.ts";
 
 export type ProcessState =

@@ -1,12 +1,6 @@
-import { CaucusError } from "@caucus/base";
-import { terminalText } from "@caucus/base/internal";
-import {
-  type CommandContext,
-  ExitError,
-  type ExitName,
-  exitNameOf,
-} from "@caucus/cli-base/internal";
-import { wantsColour } from "@caucus/cli-base/internal/logger";
+import { CaucusError, terminalText } from "@caucus/base";
+import { type CommandContext, ExitError, type ExitName, exitNameOf } from "@caucus/cli-base";
+import { wantsColour } from "@caucus/cli-base/logger";
 import {
   type ClusterDirectory,
   type DirectoryFlags,

@@ -11,8 +11,8 @@ import {
   type FlagsOf,
   jsonText,
   type ProgressBar,
-} from "@caucus/cli-base/internal";
-import { LOG_SCHEMA } from "@caucus/daemon/internal/options";
+} from "@caucus/cli-base";
+import { LOG_SCHEMA } from "@caucus/daemon/options";
 import {
   type ClusterDirectory,
   DIRECTORY_SCHEMA,

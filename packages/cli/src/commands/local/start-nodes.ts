@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { accessSync, closeSync, constants, mkdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { EXIT_CODES, ExitError, type ExitName, type ProgressBar } from "@caucus/cli-base/internal";
-import { checkPorts } from "@caucus/cli-base/internal/process";
+import { EXIT_CODES, ExitError, type ExitName, type ProgressBar } from "@caucus/cli-base";
+import { checkPorts } from "@caucus/cli-base/process";
 import { MAIN_PATH } from "../../main-path.ts";
 import { type ClusterDirectory, type LocalNode, openLog } from "./cluster-directory.ts";
 import { lastLine } from "./follow-log.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ProgressBar } from "@caucus/cli-base/internal";
+import type { ProgressBar } from "@caucus/cli-base";
 import type { LocalNode } from "./cluster-directory.ts";
 import { isNode, processStateOf, removePid } from "./node-pid.ts";
 import type { ClusterReport } from "./on-directory.ts";

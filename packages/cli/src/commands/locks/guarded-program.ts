@@ -3,14 +3,14 @@ import { once } from "node:events";
 import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import { type Environment, ExitError, systemCode } from "@caucus/cli-base/internal";
+import { type Environment, ExitError, systemCode } from "@caucus/cli-base";
 import {
   type JobProcess,
   killAfter,
   signalJob,
   spawnWatched,
   type Watched,
-} from "@caucus/cli-base/internal/process";
+} from "@caucus/cli-base/process";
 import { leftoverWork } from "./leftover-work.ts";
 
 /** How often the processes are looked for while they are being stopped, and the lease at other times. */

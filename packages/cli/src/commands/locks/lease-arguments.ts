@@ -1,6 +1,6 @@
 /** How people write the id of a lease, and its time to live. */
 import { CaucusError } from "@caucus/base";
-import { ExitError } from "@caucus/cli-base/internal";
+import { ExitError } from "@caucus/cli-base";
 
 export const UNITS_MS: Readonly<Record<string, number>> = {
   ms: 1,

@@ -7,8 +7,8 @@ import {
   defineCommandGroup,
   print,
   tableText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { Client } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { aborted, untilStopped } from "../client/until-stopped.ts";

@@ -1,5 +1,5 @@
 /** Which of the processes that a command has left behind still need its lock. */
-import { isPipedInto, type JobProcess, processesOf } from "@caucus/cli-base/internal/process";
+import { isPipedInto, type JobProcess, processesOf } from "@caucus/cli-base/process";
 
 /** The name of a process that waits for a lock around itself. Linux keeps 15 characters. */
 export const WAITER_TITLE = "caucus-waiter";

@@ -15,9 +15,9 @@ import {
   printLines,
   type Sources,
   shownValue,
-} from "@caucus/cli-base/internal";
-import { accessVariables, CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
-import { hasTerminal, type JobProcess } from "@caucus/cli-base/internal/process";
+} from "@caucus/cli-base";
+import { accessVariables, CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
+import { hasTerminal, type JobProcess } from "@caucus/cli-base/process";
 import {
   type Client,
   type HeldLock,

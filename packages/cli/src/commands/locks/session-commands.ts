@@ -1,5 +1,5 @@
-import { type CliCommand, defineCommandGroup, ExitError, print } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+import { type CliCommand, defineCommandGroup, ExitError, print } from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import { integerArgument } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";
 

@@ -17,8 +17,8 @@ import {
   optionName,
   type Sources,
   tableText,
-} from "@caucus/cli-base/internal";
-import { refuseTwoDirectories } from "@caucus/daemon/internal";
+} from "@caucus/cli-base";
+import { refuseTwoDirectories } from "@caucus/daemon";
 import {
   checkNodeOptions,
   declaredServices,
@@ -29,7 +29,7 @@ import {
   planMemory,
   resolveAgentSettings,
   resolveMemberSettings,
-} from "@caucus/daemon/internal/options";
+} from "@caucus/daemon/options";
 import { referencePage } from "./reference-page.ts";
 
 const SHOW_ONLY = {

@@ -1,12 +1,7 @@
 import type { LogLevelBody } from "@caucus/api";
 import { CaucusError, LOG_LEVELS } from "@caucus/base";
-import { type CliCommand, ExitError, print, tableText } from "@caucus/cli-base/internal";
-import {
-  accessOptions,
-  askNodes,
-  CLIENT_SCHEMA,
-  type NodeRequest,
-} from "@caucus/cli-base/internal/client";
+import { type CliCommand, ExitError, print, tableText } from "@caucus/cli-base";
+import { accessOptions, askNodes, CLIENT_SCHEMA, type NodeRequest } from "@caucus/cli-base/client";
 import { defineChange } from "../client/fence.ts";
 
 const ALLOWED = LOG_LEVELS.join(", ");

@@ -10,7 +10,7 @@ import {
   optionName,
   REFUSED_KEYS,
   rulesText,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 
 const HEAD = `# Configuration of a node
 

@@ -2,8 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { CaucusError } from "@caucus/base";
-import { shellWord } from "@caucus/base/internal";
+import { CaucusError, shellWord } from "@caucus/base";
 import {
   type AnySchema,
   type CliCommand,
@@ -13,7 +12,7 @@ import {
   ExitError,
   type ExitName,
   type FlagsOf,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import { discardData, isDataDirectory } from "@caucus/node";
 
 export const REJOIN_SCHEMA = {

@@ -1,6 +1,6 @@
 import type { InvitationBody } from "@caucus/api";
-import { type CliCommand, jsonText, withPrivateOutput } from "@caucus/cli-base/internal";
-import { accessOptions, askNodes, CLIENT_SCHEMA } from "@caucus/cli-base/internal/client";
+import { type CliCommand, jsonText, withPrivateOutput } from "@caucus/cli-base";
+import { accessOptions, askNodes, CLIENT_SCHEMA } from "@caucus/cli-base/client";
 import { defineChange } from "../client/fence.ts";
 
 export const INVITE_COMMAND: CliCommand = defineChange({

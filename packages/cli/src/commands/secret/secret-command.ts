@@ -10,7 +10,7 @@ import {
   SECRET_SCHEMA,
   type SecretFlags,
   withPrivateOutput,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import { authorityBundle, authorityPin, createSecret, type SecretRing } from "@caucus/security";
 import { SECRET_STATUS_COMMAND } from "./secret-status-command.ts";
 

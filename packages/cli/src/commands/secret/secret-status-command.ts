@@ -1,12 +1,7 @@
 import type { SecretsBody } from "@caucus/api";
 import { CaucusError, printable } from "@caucus/base";
-import { type CliCommand, defineCommand, jsonText, tableText } from "@caucus/cli-base/internal";
-import {
-  accessOptions,
-  askNodes,
-  CLIENT_SCHEMA,
-  type ClientFlags,
-} from "@caucus/cli-base/internal/client";
+import { type CliCommand, defineCommand, jsonText, tableText } from "@caucus/cli-base";
+import { accessOptions, askNodes, CLIENT_SCHEMA, type ClientFlags } from "@caucus/cli-base/client";
 import { createClient } from "@caucus/client";
 import { type NodeSecrets, nextStep } from "./next-step.ts";
 

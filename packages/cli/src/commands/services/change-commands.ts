@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { CaucusError, printable } from "@caucus/base";
-import { type CliCommand, ExitError } from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+import { type CliCommand, ExitError } from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import { defineChange } from "../client/fence.ts";
 import {
   FLAG,

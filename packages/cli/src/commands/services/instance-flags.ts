@@ -1,6 +1,6 @@
 /** The flags that describe an instance. */
 
-import { type AnySchema, ExitError, type FlagsOf } from "@caucus/cli-base/internal";
+import { type AnySchema, ExitError, type FlagsOf } from "@caucus/cli-base";
 import type { RegisterOptions } from "@caucus/client";
 
 export const NAME = { name: "NAME", doc: "The name of the service." } as const;

@@ -2,15 +2,9 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, printable } from "@caucus/base";
-import type {
-  AnySchema,
-  CliCommand,
-  CommandContext,
-  Exit,
-  FlagsOf,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
-import { hasTerminal } from "@caucus/cli-base/internal/process";
+import type { AnySchema, CliCommand, CommandContext, Exit, FlagsOf } from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
+import { hasTerminal } from "@caucus/cli-base/process";
 import type { Registration } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { reporter } from "../client/until-stopped.ts";

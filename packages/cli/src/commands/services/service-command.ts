@@ -8,8 +8,8 @@ import {
   printLines,
   tableText,
   warn,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { Client, ServiceInstance } from "@caucus/client";
 import { LITERAL_PREFIX, refuseWildcard } from "../client/literal.ts";
 import { untilStopped } from "../client/until-stopped.ts";

@@ -1,7 +1,13 @@
 /** What `caucus service` prints. Names, tags and output are users' text, so all of it is made printable. */
-import { apiJson, formatAddress, parseAddress, printable } from "@caucus/base";
-import { terminalText, whyUnserved } from "@caucus/base/internal";
-import { type CommandContext, jsonText, tableText, warn } from "@caucus/cli-base/internal";
+import {
+  apiJson,
+  formatAddress,
+  parseAddress,
+  printable,
+  terminalText,
+  whyUnserved,
+} from "@caucus/base";
+import { type CommandContext, jsonText, tableText, warn } from "@caucus/cli-base";
 import type { ServiceEvent, ServiceInstance } from "@caucus/client";
 
 const NOTE_CHARACTERS_MAX = 120;

@@ -1,4 +1,4 @@
-import type { CommandContext, PathOption } from "@caucus/cli-base/internal";
+import type { CommandContext, PathOption } from "@caucus/cli-base";
 import type { Client } from "@caucus/client";
 import { clusterSource, type KeySource, type Selection } from "./key-source.ts";
 

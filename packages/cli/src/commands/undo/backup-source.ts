@@ -1,34 +1,23 @@
 /** A backup as a source of keys and their past. */
 import { isUtf8 } from "node:buffer";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import {
-  type CommandContext,
-  ExitError,
-  timeText,
-  withTemporaryFolder,
-} from "@caucus/cli-base/internal";
-import {
-  bytesWithProgress,
-  interruptible,
-  withLeastMemory,
-} from "@caucus/cli-base/internal/process";
+import { type CommandContext, ExitError, timeText, withTemporaryFolder } from "@caucus/cli-base";
+import { bytesWithProgress, interruptible, withLeastMemory } from "@caucus/cli-base/process";
 import type { ListEntry } from "@caucus/client";
 import {
+  type BackupState,
   type BackupSummary,
+  FIND_REVISION,
   type KeyEntry,
   type KeyRange,
   keyAfter,
-  prefixEnd,
-} from "@caucus/node";
-import {
-  type BackupState,
-  FIND_REVISION,
   LIST_CHANGES,
+  prefixEnd,
   readConsulSession,
   readList,
   runInPlace,
   withBackupState,
-} from "@caucus/node/internal";
+} from "@caucus/node";
 import type { KeySource, Selection } from "./key-source.ts";
 
 /** Small pages are garbage before the collector moves them to its old generation. */

@@ -9,7 +9,7 @@ import {
   exitNameOf,
   keysText,
   timeText,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import type { Client } from "@caucus/client";
 import { type GivenRevision, resolveRevision, revisionText } from "../client/given-revision.ts";
 import { withKeySource } from "./backup-option.ts";

@@ -1,6 +1,6 @@
 /** Compares two states of a prefix. Both are sorted, so only a page of each is in memory. */
 import { printable } from "@caucus/base";
-import { shownValue } from "@caucus/cli-base/internal";
+import { shownValue } from "@caucus/cli-base";
 import type { ListEntry } from "@caucus/client";
 import type { Pages } from "./key-source.ts";
 

@@ -1,6 +1,6 @@
 /** One value that the API server can't decrypt fails all lists and watches of its resource. */
 import { CaucusError } from "@caucus/base";
-import type { FlagOption } from "@caucus/cli-base/internal";
+import type { FlagOption } from "@caucus/cli-base";
 import type { KeySource } from "./key-source.ts";
 import { encryptionKeyOf, type KubernetesObject } from "./kubernetes-object.ts";
 import { placeOf } from "./kubernetes-place.ts";

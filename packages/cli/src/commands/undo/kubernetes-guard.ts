@@ -4,7 +4,7 @@
  * deletions also destroy what an object stands for, such as the data of a volume.
  */
 import { CaucusError, printable } from "@caucus/base";
-import { type CommandContext, ExitError, type FlagOption } from "@caucus/cli-base/internal";
+import { type CommandContext, ExitError, type FlagOption } from "@caucus/cli-base";
 import type { KeySource } from "./key-source.ts";
 import { CHECK_ENCRYPTION, encryptionDoubts } from "./kubernetes-encryption.ts";
 import {

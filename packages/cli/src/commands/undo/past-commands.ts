@@ -10,8 +10,8 @@ import {
   keysText,
   printLines,
   timeText,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { RevisionChanges } from "@caucus/client";
 import {
   historyText,

@@ -13,9 +13,9 @@ import {
   keysText,
   printLines,
   withPrivateOutput,
-} from "@caucus/cli-base/internal";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/internal/client";
-import { chunksOf, firstLine, interruptible } from "@caucus/cli-base/internal/process";
+} from "@caucus/cli-base";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
+import { chunksOf, firstLine, interruptible } from "@caucus/cli-base/process";
 import type { Transport } from "@caucus/client";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { revisionOption } from "../client/given-revision.ts";

@@ -8,14 +8,14 @@ import { createReadStream } from "node:fs";
 import { mkdtemp, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { makeDirectory, saveWhole, syncDirectory } from "@caucus/base/internal/files";
+import { makeDirectory, saveWhole, syncDirectory } from "@caucus/base/private-files";
 import {
   type Environment,
   ExitError,
   isDiskFull,
   readTextFile,
   systemCode,
-} from "@caucus/cli-base/internal";
+} from "@caucus/cli-base";
 import type { Selection } from "./key-source.ts";
 import type { Step } from "./revert-steps.ts";
 

@@ -1,7 +1,7 @@
 /** What a revert does about each key that differs from its past. */
 
 import type { TxnOperationBody } from "@caucus/api";
-import { isFlagOfLock } from "@caucus/base/internal";
+import { isFlagOfLock } from "@caucus/base";
 import type { ListEntry } from "@caucus/client";
 import { type Difference, type KeyName, keyText, transitionText } from "./differences.ts";
 import type { Lasting } from "./key-source.ts";

@@ -1,9 +1,15 @@
 /** What the calls on users and on roles share: how they read and change them. */
 import { compareTexts } from "@caucus/base";
-import { type Permissions, type RecordIn, type RoleRecord, USER_PREFIXES } from "@caucus/kv";
-import { AUTH_RECORDS_MAX, readRole } from "@caucus/kv/internal";
+import {
+  AUTH_RECORDS_MAX,
+  type Permissions,
+  type RecordIn,
+  type RoleRecord,
+  readRole,
+  USER_PREFIXES,
+} from "@caucus/kv";
 import { type AccessControl, toHave } from "@caucus/node";
-import { type AuthChange, changeAuth } from "@caucus/server/internal";
+import { type AuthChange, changeAuth } from "@caucus/server";
 import type { Header } from "../../calls/member-view.ts";
 import type { CallContext, MethodOptions } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";

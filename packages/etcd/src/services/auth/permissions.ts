@@ -1,6 +1,5 @@
 /** E12: etcd's permissions as a view of the grants of a role. What etcd can't express stays as it is. */
-import { compareBytes, type KeyGrant, type KeyRange, keyAfter } from "@caucus/kv";
-import type { GrantVerb } from "@caucus/kv/internal";
+import { compareBytes, type GrantVerb, type KeyGrant, type KeyRange, keyAfter } from "@caucus/kv";
 import { type Permission, Permission_Type } from "../../generated/rpc_pb.ts";
 
 export type EtcdPermission = Pick<Permission, "key" | "permType" | "rangeEnd">;

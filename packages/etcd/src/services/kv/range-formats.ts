@@ -1,5 +1,5 @@
 /** The pages of a range as the field `kvs` of a RangeResponse. Reader threads load this module. */
-import type { PageFormat } from "@caucus/node/internal";
+import type { PageFormat } from "@caucus/node";
 import { encodeKeyValues, keyValueSize, nestedSize } from "../key-value-writer.ts";
 
 /** The number of that field. */

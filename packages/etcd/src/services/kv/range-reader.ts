@@ -3,12 +3,7 @@ import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { CaucusError, latin1, putNewest } from "@caucus/base";
 import { type KeyEntry, keyAfter, onKeys, rangeOf } from "@caucus/kv";
 import type { ListOptions } from "@caucus/node";
-import {
-  type Built,
-  type ListSource,
-  PagedList,
-  type ResponseMemory,
-} from "@caucus/server/internal";
+import { type Built, type ListSource, PagedList, type ResponseMemory } from "@caucus/server";
 import { type Encoded, sizeOf } from "../../calls/exchange.ts";
 import { type CallContext, encode } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";

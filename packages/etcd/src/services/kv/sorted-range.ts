@@ -1,7 +1,7 @@
 /** A range that is sorted or filtered. It is known only after its last page, so it can't be streamed. */
 import type { KeyEntry } from "@caucus/kv";
 import type { TimeSlices } from "@caucus/node";
-import type { ResponseMemory } from "@caucus/server/internal";
+import type { ResponseMemory } from "@caucus/server";
 import { Status } from "../../calls/status.ts";
 import { encodeKeyValues } from "../key-value-writer.ts";
 import { KVS } from "./range-formats.ts";

@@ -1,12 +1,9 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { Semaphore } from "@caucus/base/internal";
-import type { RevisionMessage, WatchMessage } from "@caucus/node";
-import { standingOf } from "@caucus/node/internal";
-import type { MemoryBudget, WatchStream } from "@caucus/server";
-import { Reservation } from "@caucus/server/internal";
+import { Semaphore } from "@caucus/base";
+import { type RevisionMessage, standingOf, type WatchMessage } from "@caucus/node";
+import { type MemoryBudget, Reservation, type WatchStream } from "@caucus/server";
 import type { Exchange } from "../../calls/exchange.ts";
-import type { CallContext } from "../../calls/method.ts";
-import { encode, sent } from "../../calls/method.ts";
+import { type CallContext, encode, sent } from "../../calls/method.ts";
 import { WatchResponseSchema } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { encodeEvents } from "./event-writer.ts";

@@ -1,8 +1,7 @@
 /** The watches on one stream of a client. */
 
-import { Semaphore } from "@caucus/base/internal";
-import { compareBytes, rangeOf } from "@caucus/kv";
-import { oldestSafeRevision } from "@caucus/kv/internal";
+import { Semaphore } from "@caucus/base";
+import { compareBytes, oldestSafeRevision, rangeOf } from "@caucus/kv";
 import { onKeys, type WatchEnd, type WatchMessage, type WatchRequest } from "@caucus/node";
 import type { WatchOutlet } from "@caucus/server";
 import { type CallContext, duplex, type Method, pace } from "../../calls/method.ts";

@@ -1,6 +1,6 @@
 /** The headers that change what a request means, and when a route can do without honouring them. */
 import type { IncomingHttpHeaders } from "node:http";
-import { hasBody, invalid, quote, unsupportedEncoding } from "@caucus/server/internal/http";
+import { hasBody, invalid, quote, unsupportedEncoding } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 
 /** With these, a cache asks whether its copy is still good. The whole answer is never wrong. */

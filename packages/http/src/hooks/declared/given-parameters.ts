@@ -3,7 +3,7 @@
  * strangers pass, such as those with which clients get around caches. They refuse only the names that
  * ask for something.
  */
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 
 /** Conditions of this API and of similar ones, spelt as {@link plain} does. */
 const CONDITIONS =

@@ -4,7 +4,7 @@
  */
 import { retentionSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { integerOf, invalid, isRead, nameType } from "@caucus/server/internal/http";
+import { integerOf, invalid, isRead, nameType } from "@caucus/server/http";
 import type {
   FastifyInstance,
   FastifyRequest,

@@ -1,6 +1,6 @@
 import { auditHeadsSchema } from "@caucus/api";
 import { hasRaft } from "@caucus/server";
-import { plain } from "@caucus/server/internal/http";
+import { plain } from "@caucus/server/http";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 

@@ -8,7 +8,7 @@ import {
   simplify,
   type TokenRecord,
 } from "@caucus/node";
-import { invalid } from "@caucus/server/internal/http";
+import { invalid } from "@caucus/server/http";
 import { selectedRange } from "../watch/watch-input.ts";
 
 type GrantBody = RoleBody["grants"][number];

@@ -22,6 +22,7 @@ import {
   type AuthRecord,
   type AuthTable,
   BUILT_IN_ROLES,
+  ETCD_USERS,
   expiryOf,
   onKeys,
   type RecordIn,
@@ -30,10 +31,9 @@ import {
   toHave,
   USER_PREFIXES,
 } from "@caucus/node";
-import { ETCD_USERS } from "@caucus/node/internal";
 import { createToken } from "@caucus/security";
-import { changeAuth } from "@caucus/server/internal";
-import { invalid, plain, quote } from "@caucus/server/internal/http";
+import { changeAuth } from "@caucus/server";
+import { invalid, plain, quote } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

@@ -10,7 +10,7 @@ import {
   type SecretRing,
   verifyInvitationCode,
 } from "@caucus/security";
-import { ofNode, raftStatus } from "@caucus/server/internal/http";
+import { ofNode, raftStatus } from "@caucus/server/http";
 import { type RecordStep, stepRecorder } from "../../auth/audit-requests.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

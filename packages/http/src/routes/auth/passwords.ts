@@ -2,8 +2,8 @@
 import { putPasswordSchema, signInSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { type AccessControl, isUserName, USER_PREFIXES } from "@caucus/node";
-import { changeAuth, type Passwords } from "@caucus/server/internal";
-import { invalid, ofNode, quote } from "@caucus/server/internal/http";
+import { changeAuth, type Passwords } from "@caucus/server";
+import { invalid, ofNode, quote } from "@caucus/server/http";
 import { callOf } from "../../auth/calls.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

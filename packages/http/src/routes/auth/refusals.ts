@@ -1,6 +1,6 @@
 import { listRefusalsSchema } from "@caucus/api";
 import { hasRaft, type Server } from "@caucus/server";
-import { ofNode } from "@caucus/server/internal/http";
+import { ofNode } from "@caucus/server/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 export function registerRefusals(app: TypedApp, { config, refusals }: Server): void {

@@ -1,7 +1,7 @@
 import { caSchema, secretsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { formatKeyId, type NodeSecurity } from "@caucus/security";
-import { ofNode } from "@caucus/server/internal/http";
+import { ofNode } from "@caucus/server/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { registerInvitationRoutes } from "./invitations.ts";

@@ -12,16 +12,8 @@ import {
   transferLeadershipSchema,
 } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import type { MembershipResult } from "@caucus/node";
-import { memberOf } from "@caucus/node";
-import {
-  checkAddress,
-  checkLabel,
-  invalid,
-  ofNode,
-  plain,
-  raftStatus,
-} from "@caucus/server/internal/http";
+import { type MembershipResult, memberOf } from "@caucus/node";
+import { checkAddress, checkLabel, invalid, ofNode, plain, raftStatus } from "@caucus/server/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 

@@ -17,7 +17,7 @@ import type {
   NodeInspection,
   NodeStatus,
 } from "@caucus/node";
-import { ofNode, plain, raftStatus } from "@caucus/server/internal/http";
+import { ofNode, plain, raftStatus } from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { DASHBOARD_PATH, SWAGGER_UI_PREFIX } from "../../hooks/browser-guard.ts";
 import type { RouteContext } from "../../route-context.ts";

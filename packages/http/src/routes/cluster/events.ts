@@ -1,7 +1,7 @@
 /** The WebSocket `/api/cluster/events`, which tells each client only of the nodes that it may read. */
 import { type ClusterEventBody, eventsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { type AclRights, mayReadGossiper } from "@caucus/registry/internal";
+import { type AclRights, mayReadGossiper } from "@caucus/registry";
 import type { HttpServerConfig } from "../../options.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

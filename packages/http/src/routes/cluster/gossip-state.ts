@@ -5,9 +5,14 @@
  */
 
 import { gossipStateSchema } from "@caucus/api";
-import type { GossipService, IdSnapshot, NodeStateSnapshot, TimeSlices } from "@caucus/node";
-import { stringifySnapshot } from "@caucus/node";
-import { ofNode } from "@caucus/server/internal/http";
+import {
+  type GossipService,
+  type IdSnapshot,
+  type NodeStateSnapshot,
+  stringifySnapshot,
+  type TimeSlices,
+} from "@caucus/node";
+import { ofNode } from "@caucus/server/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { SharedAnswer } from "./shared-answer.ts";
 

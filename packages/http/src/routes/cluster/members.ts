@@ -1,7 +1,7 @@
 import { type KnownMemberBody, membersSchema } from "@caucus/api";
 import type { AgentStatus, GossipedNode, Member, NodeStatus, PeerStatus } from "@caucus/node";
-import { nodeNameOf } from "@caucus/registry/internal";
-import { type KnownNode, knownNodes } from "@caucus/server/internal/http";
+import { nodeNameOf } from "@caucus/registry";
+import { type KnownNode, knownNodes } from "@caucus/server/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 

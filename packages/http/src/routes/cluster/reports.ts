@@ -1,6 +1,6 @@
 import { type FromSchema, reportsSchema } from "@caucus/api";
 import type { ClusterAdministration } from "@caucus/node";
-import { plain } from "@caucus/server/internal/http";
+import { plain } from "@caucus/server/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 /** However many pages are open, the members are asked only this often. */

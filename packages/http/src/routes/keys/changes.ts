@@ -1,8 +1,7 @@
 /** The routes that tell when keys were changed, and by whom. */
 import { changesSchema, revisionAtSchema } from "@caucus/api";
-import { toHave } from "@caucus/node";
-import { type ChangesQuery, FIND_REVISION, LIST_CHANGES, may } from "@caucus/node/internal";
-import { ON_KEY, plain, revisionOf } from "@caucus/server/internal/http";
+import { type ChangesQuery, FIND_REVISION, LIST_CHANGES, may, toHave } from "@caucus/node";
+import { ON_KEY, plain, revisionOf } from "@caucus/server/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { selectedRange } from "../watch/watch-input.ts";
 import { textOrBase64 } from "./record-json.ts";

@@ -6,9 +6,8 @@ import {
   retentionSchema,
   setRetentionSchema,
 } from "@caucus/api";
-import type { HistoryReading } from "@caucus/node";
-import { DEFAULT_RETENTION } from "@caucus/node/internal";
-import { plain } from "@caucus/server/internal/http";
+import { DEFAULT_RETENTION, type HistoryReading } from "@caucus/node";
+import { plain } from "@caucus/server/http";
 import type { RouteContext } from "../../route-context.ts";
 import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

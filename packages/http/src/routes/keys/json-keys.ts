@@ -18,7 +18,7 @@ import {
   ON_KEY,
   oldKeyBytes,
   revisionOf,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
 import { readOptions, writeOptions } from "../../schemas/request-options.ts";

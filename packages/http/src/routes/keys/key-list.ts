@@ -9,13 +9,13 @@ import {
   type ListOptions,
   onKeys,
 } from "@caucus/node";
-import type { Server } from "@caucus/server";
 import {
   type ListSource,
   type LongResponse,
   PagedList,
   type RequestContext,
-} from "@caucus/server/internal";
+  type Server,
+} from "@caucus/server";
 import {
   firstAfter,
   invalid,
@@ -26,7 +26,7 @@ import {
   rangeOf,
   revisionOf,
   sendLong,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyReply } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
 import { readOptions } from "../../schemas/request-options.ts";

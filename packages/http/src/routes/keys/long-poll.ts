@@ -1,6 +1,6 @@
 import { type KeyRange, onKeys, type ReadOptions } from "@caucus/node";
 import { type Server, waitForChange } from "@caucus/server";
-import { invalid, quote, revisionOf } from "@caucus/server/internal/http";
+import { invalid, quote, revisionOf } from "@caucus/server/http";
 import type { FastifyReply } from "fastify";
 
 /** Shorter than the idle timeout of a connection. */

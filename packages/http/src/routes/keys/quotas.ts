@@ -1,7 +1,7 @@
 /** The routes for the quotas of prefixes. They need no secret. */
 import { type FromSchema, listQuotasSchema, setQuotaSchema } from "@caucus/api";
 import type { Quota } from "@caucus/node";
-import { plain, rangeOf } from "@caucus/server/internal/http";
+import { plain, rangeOf } from "@caucus/server/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 export function registerQuotaRoutes(app: TypedApp): void {

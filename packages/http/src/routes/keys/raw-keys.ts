@@ -33,7 +33,7 @@ import {
   problemOf,
   revisionOf,
   sendProblem,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
 import type { RouteContext } from "../../route-context.ts";

@@ -1,8 +1,7 @@
 /** Records as our API shows them. Reader threads load this module. */
 import { isUtf8 } from "node:buffer";
 import type { ListEntryBody, RecordBody, StoredBody } from "@caucus/api";
-import type { KeyEntry, KeyRecord } from "@caucus/node";
-import type { PageFormat } from "@caucus/node/internal";
+import type { KeyEntry, KeyRecord, PageFormat } from "@caucus/node";
 
 /** Bytes in a form that JSON can hold: text if they are valid UTF-8, else base64. */
 export interface TextOrBase64 {

@@ -6,7 +6,7 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import type { KeyCondition } from "@caucus/node";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { invalid, quote } from "@caucus/server/http";
 
 const ETAG = /(W\/)?"([\x21\x23-\x7e\x80-\xff]*)"/g;
 

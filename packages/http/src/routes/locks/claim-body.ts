@@ -1,6 +1,6 @@
 import type { ClaimBody } from "@caucus/api";
 import { type AcquireLock, CLAIM_VALUE_BYTES_MAX, type ClaimResult, claimKey } from "@caucus/node";
-import { leaseId, lockBytes, textBytes } from "@caucus/server/internal/http";
+import { leaseId, lockBytes, textBytes } from "@caucus/server/http";
 
 interface AcquireFields {
   readonly name: string;

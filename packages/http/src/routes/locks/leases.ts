@@ -9,9 +9,8 @@ import {
   revokeLeaseSchema,
   showLeaseSchema,
 } from "@caucus/api";
-import { LEASE_TTL_MAX_MS, LEASE_TTL_MIN_MS, type LeaseReading } from "@caucus/node";
-import { lockDelayMsOf } from "@caucus/node/internal";
-import { firstAfter, integerOf, leaseId, plain } from "@caucus/server/internal/http";
+import { LEASE_TTL_MAX_MS, LEASE_TTL_MIN_MS, type LeaseReading, lockDelayMsOf } from "@caucus/node";
+import { firstAfter, integerOf, leaseId, plain } from "@caucus/server/http";
 import type { RouteContext } from "../../route-context.ts";
 import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

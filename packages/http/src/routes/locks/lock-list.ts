@@ -1,5 +1,5 @@
 import { LIST_LIMIT_DEFAULT, listLocksSchema } from "@caucus/api";
-import { invalid, plain } from "@caucus/server/internal/http";
+import { invalid, plain } from "@caucus/server/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { textOrBase64 } from "../keys/record-json.ts";
 

@@ -16,7 +16,7 @@ import {
   positiveInteger,
   prefers,
   problemOfThrown,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { longPoll, waitOf } from "../keys/long-poll.ts";

@@ -1,6 +1,6 @@
 import { backupSchema, backupStatusSchema } from "@caucus/api";
-import { openBackup } from "@caucus/server/internal";
-import { backupsOf, plain, type RouteReply, sendBackup } from "@caucus/server/internal/http";
+import { openBackup } from "@caucus/server";
+import { backupsOf, plain, type RouteReply, sendBackup } from "@caucus/server/http";
 import type { HttpServerConfig } from "../../options.ts";
 import { readOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

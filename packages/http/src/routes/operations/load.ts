@@ -8,17 +8,16 @@ import {
   usageSchema,
 } from "@caucus/api";
 import { holdsSecret } from "@caucus/base";
-import { type Caller, onKeys, prefixEnd } from "@caucus/node";
-import { may, SUM_USAGE, type UsageRow } from "@caucus/node/internal";
-import type { Server } from "@caucus/server";
+import { type Caller, may, onKeys, prefixEnd, SUM_USAGE, type UsageRow } from "@caucus/node";
 import {
   ADDRESS_PREFIX,
   addressCaller,
   clientNetwork,
   mergeRows,
+  type Server,
   sumOfRows,
-} from "@caucus/server/internal";
-import { invalid, ON_KEY, plain, rangeOf } from "@caucus/server/internal/http";
+} from "@caucus/server";
+import { invalid, ON_KEY, plain, rangeOf } from "@caucus/server/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 const ROWS_DEFAULT = 20;

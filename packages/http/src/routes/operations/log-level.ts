@@ -1,6 +1,6 @@
 import { type LogLevelBody, logLevelSchema, setLogLevelSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { ofNode } from "@caucus/server/internal/http";
+import { ofNode } from "@caucus/server/http";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 

@@ -6,7 +6,7 @@ import {
 } from "@caucus/api";
 import type { NodeStatus } from "@caucus/node";
 import { PROMETHEUS_TYPE } from "@caucus/server";
-import { ofNode, prefers, raftStatus } from "@caucus/server/internal/http";
+import { ofNode, prefers, raftStatus } from "@caucus/server/http";
 import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

@@ -7,12 +7,10 @@ import {
   registryIndexSchema,
   registryPresenceSchema,
 } from "@caucus/api";
-import { toHave } from "@caucus/node";
-import { AGENT_TOKEN_HEADER, may } from "@caucus/node/internal";
-import { FEED_PAGE, type RegistryCommand } from "@caucus/registry";
-import { probingNodeOf } from "@caucus/registry/internal";
+import { AGENT_TOKEN_HEADER, may, toHave } from "@caucus/node";
+import { FEED_PAGE, probingNodeOf, type RegistryCommand } from "@caucus/registry";
 import { Call } from "@caucus/server";
-import { registryOf, sourceOf } from "@caucus/server/internal/http";
+import { registryOf, sourceOf } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import { callOf } from "../../auth/calls.ts";
 import { cursorIn } from "../../relay/agent-calls.ts";

@@ -1,6 +1,6 @@
 import { serviceHistorySchema } from "@caucus/api";
 import { foldCase, type RegistryEvent } from "@caucus/registry";
-import { plain, positiveInteger, sourceOf } from "@caucus/server/internal/http";
+import { plain, positiveInteger, sourceOf } from "@caucus/server/http";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { visibleOn } from "./node-routes.ts";

@@ -15,7 +15,7 @@ import {
   type RegistryWrites,
   registrationOf,
 } from "@caucus/registry";
-import { invalid, OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import { invalid, OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

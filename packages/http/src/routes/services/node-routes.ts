@@ -10,7 +10,7 @@ import {
 } from "@caucus/api";
 import { CaucusError, compareTexts } from "@caucus/base";
 import { foldCase, type RegistryWrites, type ServiceEntry } from "@caucus/registry";
-import { OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import { OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

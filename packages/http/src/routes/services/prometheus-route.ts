@@ -1,9 +1,8 @@
 import { Readable } from "node:stream";
 import { prometheusTargetsSchema } from "@caucus/api";
 import { type Address, formatAddress } from "@caucus/base";
-import { foldCase, type ServiceEntry } from "@caucus/registry";
-import { placeOf } from "@caucus/registry/internal";
-import { OF_REGISTRY } from "@caucus/server/internal/http";
+import { foldCase, placeOf, type ServiceEntry } from "@caucus/registry";
+import { OF_REGISTRY } from "@caucus/server/http";
 import type { FastifyReply } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

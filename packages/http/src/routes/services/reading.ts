@@ -1,18 +1,18 @@
 /** One client's read of the registry, in turns that leave the event loop to others. */
 import { SERVICES_NAMED_MAX } from "@caucus/api";
-import { compareTexts } from "@caucus/base";
-import { partitionPoint } from "@caucus/base/internal";
+import { compareTexts, partitionPoint } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import {
   foldCase,
+  isOwnApi,
+  listedService,
   type Registry,
   type RegistryUser,
   type ServiceEntry,
   type ServiceView,
 } from "@caucus/registry";
-import { isOwnApi, listedService } from "@caucus/registry/internal";
-import type { RequestContext } from "@caucus/server/internal";
-import { invalid, registryOf, userOf } from "@caucus/server/internal/http";
+import type { RequestContext } from "@caucus/server";
+import { invalid, registryOf, userOf } from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
 

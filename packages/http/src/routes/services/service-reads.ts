@@ -2,7 +2,7 @@
 import { listServicesSchema, SERVICE_PAGE_MAX, showServiceSchema } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import { foldCase, type ServiceEntry, type Topic } from "@caucus/registry";
-import { invalid, OF_REGISTRY, quote } from "@caucus/server/internal/http";
+import { invalid, OF_REGISTRY, quote } from "@caucus/server/http";
 import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

@@ -5,10 +5,8 @@
 import type { ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import type { CatalogChange } from "@caucus/registry";
-import { MEMBERS } from "@caucus/registry/internal";
-import { SMALL_MESSAGE_BYTES } from "@caucus/server";
-import type { Reservation } from "@caucus/server/internal";
+import { type CatalogChange, MEMBERS } from "@caucus/registry";
+import { type Reservation, SMALL_MESSAGE_BYTES } from "@caucus/server";
 import { textOfEnd } from "../watch/watch-text.ts";
 import { type Reading, withList } from "./reading.ts";
 import { instanceBody, serviceBody } from "./service-bodies.ts";

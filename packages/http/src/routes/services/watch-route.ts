@@ -1,7 +1,7 @@
 import { watchServicesSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { isDismissal } from "@caucus/server/internal";
-import { OF_REGISTRY } from "@caucus/server/internal/http";
+import { isDismissal } from "@caucus/server";
+import { OF_REGISTRY } from "@caucus/server/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { beginStream } from "../watch/event-stream.ts";

@@ -1,19 +1,19 @@
 import type { SocketAcquireBody, SocketRequest, SocketWatchBody } from "@caucus/api";
 import { assertNever, BoundedQueue, CaucusError } from "@caucus/base";
-import type { ClaimResult } from "@caucus/node";
-import { onKeys, TO_HAVE_LEASES } from "@caucus/node";
+import { type ClaimResult, onKeys, TO_HAVE_LEASES } from "@caucus/node";
 import {
+  isDismissal,
+  ReadProgress,
+  type RouteKind,
   type Server,
   SMALL_MESSAGE_BYTES,
   type WatchOutlet,
   type WatchStream,
 } from "@caucus/server";
-import { isDismissal, ReadProgress, type RouteKind } from "@caucus/server/internal";
-import { problemOfThrown, quote } from "@caucus/server/internal/http";
+import { problemOfThrown, quote } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import { requireCluster } from "../../hooks/cluster-header.ts";
-import type { WebSocket } from "../../websockets/accept-websockets.ts";
-import { CLOSE_CODES, closeWith } from "../../websockets/accept-websockets.ts";
+import { CLOSE_CODES, closeWith, type WebSocket } from "../../websockets/accept-websockets.ts";
 import { Heartbeat } from "../../websockets/heartbeat.ts";
 import { acquireOf, claimBody } from "../locks/claim-body.ts";
 import { watchOf } from "../watch/watch-input.ts";

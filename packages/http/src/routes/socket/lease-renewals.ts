@@ -1,8 +1,7 @@
 import type { RenewedLeaseBody } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import type { Leases } from "@caucus/node";
-import { withoutStragglers } from "@caucus/node/internal";
-import { leaseId } from "@caucus/server/internal/http";
+import { type Leases, withoutStragglers } from "@caucus/node";
+import { leaseId } from "@caucus/server/http";
 
 /** The most leases that one client can be renewing at a time. */
 const UNDER_WAY_MAX = 5_000;

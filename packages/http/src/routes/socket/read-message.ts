@@ -5,7 +5,7 @@ import {
   type SocketRequest,
   socketRequestSchemas,
 } from "@caucus/api";
-import { invalid, nameType, quote } from "@caucus/server/internal/http";
+import { invalid, nameType, quote } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import { formatSchemaErrors } from "../../errors/schema-error.ts";
 

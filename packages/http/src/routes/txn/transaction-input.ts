@@ -1,7 +1,6 @@
 /** Turns the body of `POST /api/txn` into a command. The service checks its size. */
 import type { TxnBody, TxnConditionBody, TxnOperationBody } from "@caucus/api";
-import { assertNever } from "@caucus/base";
-import { parseU64 } from "@caucus/base/internal";
+import { assertNever, parseU64 } from "@caucus/base";
 import {
   type Comparison,
   KEY_BYTES_MAX,
@@ -12,7 +11,7 @@ import {
   prefixEnd,
   type Txn,
 } from "@caucus/node";
-import { encodedValueBytes, invalid, quote } from "@caucus/server/internal/http";
+import { encodedValueBytes, invalid, quote } from "@caucus/server/http";
 import { formatSchemaErrors } from "../../errors/schema-error.ts";
 
 /** Checks transactions within others against the schema of the body. */

@@ -2,9 +2,8 @@
 
 import { closeSessionSchema, openSessionSchema, type TxnBody, txnSchema } from "@caucus/api";
 import { assert } from "@caucus/base";
-import type { Txn } from "@caucus/node";
-import { SESSION_TTL_MS, SESSION_WINDOW } from "@caucus/node";
-import { plain, positiveInteger } from "@caucus/server/internal/http";
+import { SESSION_TTL_MS, SESSION_WINDOW, type Txn } from "@caucus/node";
+import { plain, positiveInteger } from "@caucus/server/http";
 import type { RouteContext } from "../../route-context.ts";
 import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";

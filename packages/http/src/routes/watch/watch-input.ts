@@ -1,6 +1,6 @@
 import type { SocketWatchBody, WatchQuery } from "@caucus/api";
 import { type KeyRange, keyAfter, type WatchRequest } from "@caucus/node";
-import { integerOf, invalid, oldKeyBytes, rangeOf } from "@caucus/server/internal/http";
+import { integerOf, invalid, oldKeyBytes, rangeOf } from "@caucus/server/http";
 
 /** The id of the message that tells a browser that its position is compacted. */
 export const COMPACTED_ID = "compacted";

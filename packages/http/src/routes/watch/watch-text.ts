@@ -1,7 +1,7 @@
 /** Encodes what a watch is told, for Server-Sent Events and for WebSockets. */
 import type { WatchEventBody, WatchMessageBody } from "@caucus/api";
 import type { KeyRecord, RevisionMessage, WatchEnd, WatchEvent, WatchMessage } from "@caucus/node";
-import { problemOfThrown } from "@caucus/server/internal/http";
+import { problemOfThrown } from "@caucus/server/http";
 import { metadataOf, textOrBase64 } from "../keys/record-json.ts";
 import { COMPACTED_ID } from "./watch-input.ts";
 

@@ -1,7 +1,7 @@
 import { watchSchema } from "@caucus/api";
 import { onKeys } from "@caucus/node";
 import type { Server } from "@caucus/server";
-import { ON_KEY, problemOfThrown, sendProblem } from "@caucus/server/internal/http";
+import { ON_KEY, problemOfThrown, sendProblem } from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { beginStream, eventOutlet, STREAM_HEADERS } from "./event-stream.ts";

@@ -39,7 +39,7 @@ export class ImportedState {
   readonly #claims = new Map<string, Claim>();
   readonly #held = new Map<bigint, Held>();
 
-  /** @internal The state level that `begin` sets. */
+  /** The state level that `begin` sets. */
   level: number = KNOWN_STATE_LEVEL;
 
   /** Why a state can't have this key. */

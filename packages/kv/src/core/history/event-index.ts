@@ -4,8 +4,7 @@
  * the history leaves its keys in memory for those that follow (docs/design/state.md).
  */
 
-import { DecodeError, latin1 } from "@caucus/base";
-import { MEMORY, partitionPoint } from "@caucus/base/internal";
+import { DecodeError, latin1, MEMORY, partitionPoint } from "@caucus/base";
 import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";

@@ -1,5 +1,4 @@
-import { latin1, lowerBound } from "@caucus/base";
-import { MEMORY } from "@caucus/base/internal";
+import { latin1, lowerBound, MEMORY } from "@caucus/base";
 import type { KeyRange } from "../../model/key-range.ts";
 import { THRESHOLDS } from "../../model/thresholds.ts";
 

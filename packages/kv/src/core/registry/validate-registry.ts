@@ -1,7 +1,6 @@
 /** Each function returns what is wrong with its argument, or undefined if nothing is. */
 
-import { parseAddress, parseIp } from "@caucus/base";
-import { isHost } from "@caucus/base/internal";
+import { isHost, parseAddress, parseIp } from "@caucus/base";
 import type { CheckReport, Subject } from "../../model/registry-command.ts";
 import {
   type Check,

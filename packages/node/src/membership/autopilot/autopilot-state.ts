@@ -1,5 +1,4 @@
-import type { MembershipPolicy } from "@caucus/kv";
-import type { Placement } from "@caucus/kv/internal";
+import type { MembershipPolicy, Placement } from "@caucus/kv";
 import {
   type ClusterId,
   type Configuration,

@@ -1,5 +1,11 @@
-import { listNodes, readLevelReports, readStateLevel, STATE_LEVEL } from "@caucus/kv";
-import { readHandOver, readPlacements } from "@caucus/kv/internal";
+import {
+  listNodes,
+  readHandOver,
+  readLevelReports,
+  readPlacements,
+  readStateLevel,
+  STATE_LEVEL,
+} from "@caucus/kv";
 import { type ClusterId, type MemberKey, memberOf } from "@caucus/raft";
 import type {
   DiscoveredNode,
@@ -57,7 +63,6 @@ export class Autopilot {
   readonly joinHandler: JoinHandler;
   readonly operator: OperatorChanges;
   readonly policy: PolicyStore;
-  /** @internal */
   warning: string | undefined;
   readonly #parts: AutopilotParts;
   readonly #history: JoinHistory;

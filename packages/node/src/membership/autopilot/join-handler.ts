@@ -1,5 +1,5 @@
 import { assertNever } from "@caucus/base";
-import { zoneProblem } from "@caucus/kv/internal";
+import { zoneProblem } from "@caucus/kv";
 import { type Member, type MemberKey, memberOf } from "@caucus/raft";
 import type { JoinReply, JoinRequest } from "@caucus/rpc";
 import { changeError } from "../../api/refusals.ts";
@@ -10,8 +10,12 @@ import type { AutopilotState } from "./autopilot-state.ts";
 import type { JoinHistory } from "./join-history.ts";
 import { acknowledgedIndex, decideJoin } from "./join-rules.ts";
 import type { LeaderObserver } from "./leader-observer.ts";
-import type { DecisionLog } from "./membership-changes.ts";
-import { commitDecision, type DecidedChange, describeMember } from "./membership-changes.ts";
+import {
+  commitDecision,
+  type DecidedChange,
+  type DecisionLog,
+  describeMember,
+} from "./membership-changes.ts";
 
 const IDENTIFY_TIMEOUT_MS = 1_000;
 

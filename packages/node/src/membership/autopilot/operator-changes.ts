@@ -10,7 +10,7 @@
  */
 
 import { CaucusError, type ErrorReason } from "@caucus/base";
-import { readPlacements } from "@caucus/kv/internal";
+import { readPlacements } from "@caucus/kv";
 import {
   type ClusterId,
   type Configuration,

@@ -10,7 +10,7 @@
  * N11: otherwise, the number of voters grows 1 → 3 → 5.
  * N34: voters change only while quorums of both the old and the new voters are responding.
  */
-import { deadKeptMs } from "@caucus/kv/internal";
+import { deadKeptMs } from "@caucus/kv";
 import {
   type Configuration,
   isJoint,

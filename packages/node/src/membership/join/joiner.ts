@@ -17,7 +17,6 @@ export type JoinAnswer =
   | { readonly kind: "other-version"; readonly message: string };
 
 export interface JoinerParts extends Pick<NodeContext, "calls" | "self" | "stateLevel"> {
-  /** @internal */
   readonly placement?: NodeContext["placement"];
   /** The last index of this node's log; 0 if it is empty. */
   readonly lastIndex: () => number;

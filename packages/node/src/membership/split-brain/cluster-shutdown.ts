@@ -2,7 +2,7 @@
  * Ends the service of a node whose cluster was created by mistake, and saves what was written to
  * it.
  */
-import { shellWord } from "@caucus/base/internal";
+import { shellWord } from "@caucus/base";
 import type { LogIndex } from "@caucus/raft";
 import type { OpenedStorage } from "@caucus/storage";
 import type { RaftMember } from "../../replica/raft-member.ts";

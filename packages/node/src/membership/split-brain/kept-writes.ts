@@ -1,6 +1,7 @@
 /** Reads the writes that only a yielding cluster has, so that an operator can repeat them. */
 import { assert } from "@caucus/base";
 import {
+  isBeingDeleted,
   type KeyEntry,
   listRecords,
   PendingState,
@@ -8,7 +9,6 @@ import {
   type StateReader,
   type StateStore,
 } from "@caucus/kv";
-import { isBeingDeleted } from "@caucus/kv/internal";
 import type { LogIndex, LogReader } from "@caucus/raft";
 import { replayLog } from "../../replica/replay-log.ts";
 

@@ -4,16 +4,14 @@ import {
   type Command,
   compareBytes,
   decodeCommand,
-  readStateLevel,
-  STATE_LEVEL,
-} from "@caucus/kv";
-import {
   estimateDeletion,
   isBulkDeletion,
   mayEndSessions,
+  readStateLevel,
   SpaceMeter,
+  STATE_LEVEL,
   UNMETERED_KEYS,
-} from "@caucus/kv/internal";
+} from "@caucus/kv";
 import type { LeaderReply } from "../../requests/write-reply.ts";
 import type { MemberContext } from "../member-job.ts";
 

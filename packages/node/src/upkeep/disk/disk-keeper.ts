@@ -1,5 +1,4 @@
-import { isSwept, readCounters } from "@caucus/kv";
-import { canRetentionFallBack, readSpaceUse } from "@caucus/kv/internal";
+import { canRetentionFallBack, isSwept, readCounters, readSpaceUse } from "@caucus/kv";
 import { type DiskSpace, type DiskState, isShortOfRoom } from "@caucus/storage";
 import type { DiskOrders, DiskReport } from "../../admin/admin-reports.ts";
 import { askMember } from "../../admin/ask-member.ts";

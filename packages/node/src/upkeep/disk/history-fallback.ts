@@ -1,5 +1,4 @@
-import { readCounters } from "@caucus/kv";
-import { canRetentionFallBack, readSpaceUse } from "@caucus/kv/internal";
+import { canRetentionFallBack, readCounters, readSpaceUse } from "@caucus/kv";
 import type { MemberContext } from "../member-job.ts";
 import { type ClusterDisks, freeBytesOfQuorum } from "./disk-rules.ts";
 

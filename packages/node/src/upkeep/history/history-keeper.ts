@@ -1,5 +1,12 @@
-import { type Command, isSwept, readCounters, STATE_LEVEL, type StateCounters } from "@caucus/kv";
-import { completeRevision, planCompactionOnDisks } from "@caucus/kv/internal";
+import {
+  type Command,
+  completeRevision,
+  isSwept,
+  planCompactionOnDisks,
+  readCounters,
+  STATE_LEVEL,
+  type StateCounters,
+} from "@caucus/kv";
 import { type MemberContext, submitAsMember } from "../member-job.ts";
 import { LockDelayClock } from "../time/lock-delay-clock.ts";
 

@@ -1,6 +1,5 @@
 /** Voters ping each other while the log grows, and a leader that limps hands over to a quicker one. */
-import { readStateLevel, STATE_LEVEL } from "@caucus/kv";
-import { readHandOver } from "@caucus/kv/internal";
+import { readHandOver, readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import { isJoint, type Member, type MemberKey, memberOf, type TransferOutcome } from "@caucus/raft";
 import type { HandOverNote, VoterPace } from "../../admin/admin-reports.ts";
 import { askMember } from "../../admin/ask-member.ts";

@@ -14,7 +14,6 @@ export type ClockMonitorParts = Pick<
   MemberContext,
   "clock" | "identify" | "logger" | "raft" | "self" | "signal" | "sleep"
 > & {
-  /** @internal */
   readonly measuredRoundTrip?: MemberContext["measuredRoundTrip"];
 };
 

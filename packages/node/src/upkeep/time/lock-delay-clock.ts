@@ -1,5 +1,4 @@
-import { readCounters, type StateReader } from "@caucus/kv";
-import { lockDelaysEndMs, readConsulHead } from "@caucus/kv/internal";
+import { lockDelaysEndMs, readConsulHead, readCounters, type StateReader } from "@caucus/kv";
 
 /** The most time of a lock delay that a change of leader loses, besides that of the election. */
 const RECORD_EVERY_MS = 1_000;

@@ -1,5 +1,4 @@
-import { deadKeptMs, registryCapacity } from "@caucus/kv/internal";
-import type { RemoveNode } from "@caucus/kv/registry";
+import { deadKeptMs, type RemoveNode, registryCapacity } from "@caucus/kv";
 import type { Catalog } from "../catalog.ts";
 
 /** A removal loses the instances that clients registered, so a node always gets this long to speak. */

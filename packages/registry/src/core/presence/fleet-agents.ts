@@ -1,5 +1,5 @@
 /** Agents that don't gossip. The meta of their nodes says what gossip would tell about them. */
-import type { NodeDefinition, Pairs } from "@caucus/kv/registry";
+import type { NodeDefinition, Pairs } from "@caucus/kv";
 
 /** Its value is the agent's version and, with a secret, its security mode and the ids of its secrets. */
 export const NO_GOSSIP_KEY = "caucus-no-gossip";

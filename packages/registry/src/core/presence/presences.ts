@@ -2,12 +2,7 @@
  * What the leader of one term decides about nodes that fall silent. It is a new object in each term,
  * so a new leader gives every node its full time (V3).
  */
-import {
-  hiddenAfterMs,
-  type MarkNode,
-  type RegistryNode,
-  type RemoveNode,
-} from "@caucus/kv/registry";
+import { hiddenAfterMs, type MarkNode, type RegistryNode, type RemoveNode } from "@caucus/kv";
 import type { Catalog } from "../catalog.ts";
 import { gossips } from "./fleet-agents.ts";
 

@@ -1,5 +1,4 @@
-import type { StateRange, StateReader, StateRecord } from "@caucus/kv";
-import type { Tally } from "@caucus/kv/internal";
+import type { StateRange, StateReader, StateRecord, Tally } from "@caucus/kv";
 import { bytesToText, textToBytes } from "../../bytes-text.ts";
 import { END_TEXT, type Piece, SLOW_MS, type SparseRange, SparseRanges } from "./sparse-ranges.ts";
 

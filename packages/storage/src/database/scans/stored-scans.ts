@@ -1,5 +1,10 @@
-import { compareBytes, type KeyRange, type StateRange, type StateRecord } from "@caucus/kv";
-import type { Tally } from "@caucus/kv/internal";
+import {
+  compareBytes,
+  type KeyRange,
+  type StateRange,
+  type StateRecord,
+  type Tally,
+} from "@caucus/kv";
 import type { DatabaseReads, RowIterator } from "../engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, pooledStateKey } from "../key-layout.ts";
 

@@ -1,4 +1,3 @@
-/** What other packages of Caucus need from this one. It is not offered, and may change. */
 export { type Agent, type AgentOption, createAgent } from "./agent.ts";
 export { FleetReader } from "./fleet-reader.ts";
 export type { Forwarder } from "./forwarding/forwarder.ts";

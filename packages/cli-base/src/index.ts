@@ -1,5 +1,3 @@
-/** What other packages of Caucus need from this one. It is not offered, and may change. */
-
 export {
   type ByteSink,
   type ByteSource,
@@ -25,11 +23,7 @@ export {
 export { type CommandHelp, overviewText, usageText } from "./command/help-text.ts";
 export { editDistance, nearestName } from "./command/nearest-name.ts";
 export { deniedDirectory } from "./data-directory/denied-directory.ts";
-export {
-  directoryFailed,
-  FIRST_NODE_SCHEMA,
-  newClusterText,
-} from "./data-directory/first-node.ts";
+export { directoryFailed, FIRST_NODE_SCHEMA, newClusterText } from "./data-directory/first-node.ts";
 export { HELD_LEVELS } from "./data-directory/held-levels.ts";
 export { inodesText, withInodes } from "./data-directory/inodes.ts";
 export { isObject, jsonOf } from "./files/json-text.ts";

@@ -1,4 +1,3 @@
-/** What other packages of Caucus need from this one. It is not offered, and may change. */
 export type { Work } from "./core/session.ts";
 export type { CallStream, StreamListener } from "./core/stream.ts";
 export { GrpcConnection, type GrpcConnectionOptions } from "./driver/grpc-connection.ts";

@@ -8,7 +8,7 @@ import {
   type Problem,
   problemOf,
   readJsonBody,
-} from "@caucus/server/internal/http";
+} from "@caucus/server/http";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import { registerAcls } from "./acl/acl-routes.ts";
 import { sendLine } from "./calls/errors.ts";
@@ -31,11 +31,7 @@ export { AclCopy } from "./acl/acl-copy.ts";
 export { type AclMistake, adoptDatacenter } from "./acl/stored-acls.ts";
 export { HIDDEN } from "./acl/tokens.ts";
 export { type AgentFile, type AgentFiles, readAgentFiles } from "./files/agent-files.ts";
-export {
-  differencesOfConsul,
-  type OwnSettings,
-  type SettingDifference,
-} from "./files/agent-settings.ts";
+export { differencesOfConsul, type OwnSettings } from "./files/agent-settings.ts";
 export { NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "./reads/records.ts";
 export { entryIn } from "./writes/catalog-entry.ts";
 

@@ -1,4 +1,4 @@
-/** What the adapters on Fastify, `@caucus/http` and `@caucus/consul`, share. It is not offered. */
+/** What the adapters on Fastify, `@caucus/http` and `@caucus/consul`, share. */
 export { prefers } from "./http/accept.ts";
 export { ArrivingBody } from "./http/bodies/arriving-body.ts";
 export { hasBody, limitBodies, SMALL_BODY_BYTES } from "./http/bodies/body-limits.ts";

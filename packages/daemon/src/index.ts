@@ -1,5 +1,3 @@
-/** What other packages of Caucus need from this one. It is not offered, and may change. */
-
 export { acceptInvitation } from "./accept-invitation.ts";
 export { BackupSchedule } from "./backup/backup-schedule.ts";
 export { supervisingDisk } from "./disk-supervisor.ts";
