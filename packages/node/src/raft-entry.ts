@@ -1,2 +1,7 @@
 /** The part of `caucus/raft` that needs a node's disk and network. */
-export { type RunningRaft, type StartRaftOptions, startRaft } from "./standalone/start-raft.ts";
+export {
+  type RaftCallOptions,
+  type RunningRaft,
+  type StartRaftOptions,
+  startRaft,
+} from "./standalone/start-raft.ts";
