@@ -7,18 +7,14 @@ import { describe, it } from "node:test";
 import { eventually, freePorts, needs } from "@caucus/base/testing";
 import {
   ask,
-  buildRelease,
   type Endpoint,
   metric,
   type NodeProcess,
   type ProcessCluster,
-  programOf,
-  RELEASES,
   RegistryCluster,
   runCommand,
   SmallDisk,
   startProgram,
-  whyMissing,
   whyNoDisks,
 } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
@@ -42,7 +38,6 @@ async function withDisks(
   engine: string,
   mebibytes: readonly number[],
   body: (scene: Scene) => Promise<void>,
-  flags: readonly string[] = [],
 ): Promise<void> {
   const disks = mebibytes.map((size) => new SmallDisk(size));
   try {
@@ -52,7 +47,7 @@ async function withDisks(
     await using cluster = await RegistryCluster.start({
       size: disks.length,
       dataDirectories: disks.map(({ path }) => path),
-      flags: ["--storage", engine, "--election-timeout-ms", "1500", ...flags],
+      flags: ["--storage", engine, "--election-timeout-ms", "1500"],
       nodeOptions,
       formedBy: (all, at) => [
         all.length === 1 ? "--bootstrap" : `--join=${all.filter((_, other) => other !== at)}`,
@@ -174,11 +169,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
 }
 
 describe("the history on the small disks of three members", { skip }, () => {
-  it("N340: it falls back beside a follower of 0.8.0, and a quiet watch outlasts that", async (t) => {
-    const release = RELEASES.find(({ version }) => version === "0.8.0") ?? assert.fail();
-    const missing = await whyMissing(release);
-    if (missing) return t.skip(missing);
-    const old = programOf(await buildRelease(t, release));
+  it("N340: it falls back for the disks of followers, and a quiet watch outlasts that", async () => {
     const body = async ({ etcdctl, members }: Scene): Promise<void> => {
       const [first, second, third] = [members.node(1), members.node(2), members.node(3)];
       const leads = (node: NodeProcess): Promise<unknown> =>
@@ -192,8 +183,6 @@ describe("the history on the small disks of three members", { skip }, () => {
         // A disk that is low gives a warning, which `members.ready` would not accept.
         await eventually("it is ready", async () => (await ask(node, "/readyz")).status === 200);
       };
-      third.program = old;
-      await restart(third);
       await leads(first);
       await using watcher = etcdctl("watch", "quiet");
       await eventually("the watch is open", async () => {
@@ -213,9 +202,6 @@ describe("the history on the small disks of three members", { skip }, () => {
       await hasAge(second, HOUR_MS);
       assert.match(await printed(second, "kv retention"), FALLS_BACK);
 
-      // A leader of 0.8.0 knows no fallback, and nobody claims that there is one.
-      await leads(third);
-      await hasAge(second, 0);
       await restart(first);
       await leads(first);
       while ((await clientOf(first).retention()).ageMaxMs === 0) await rewrite(first, 1);
@@ -225,6 +211,6 @@ describe("the history on the small disks of three members", { skip }, () => {
       await eventually("a write", () => clientOf(first).write("quiet", "news"));
       await watcher.saw(/news/);
     };
-    await withDisks("rocksdb", [2_048, 192, 192], body, ["--hold-state-level", "13"]);
+    await withDisks("rocksdb", [2_048, 192, 192], body);
   });
 });

@@ -66,6 +66,13 @@ export { partitionPoint } from "./partition-point.ts";
 export { peek } from "./peek.ts";
 export { isHost, placeIn, whyUnserved } from "./places.ts";
 export { holdsSecret, printable, terminalText, withoutSecrets } from "./printable.ts";
+export {
+  describeOldMember,
+  isReleaseTooOld,
+  PREVIOUS_RELEASE,
+  RELEASE,
+  rankOfRelease,
+} from "./release.ts";
 export { createSeededRng, nextInteger, type Rng } from "./rng.ts";
 export { Semaphore } from "./semaphore.ts";
 export { shellWord } from "./shell-word.ts";

@@ -1,7 +1,7 @@
-import { silentLogger } from "@caucus/base";
+import { RELEASE, silentLogger } from "@caucus/base";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import type { Member } from "@caucus/raft";
-import type { Identity, NodeCalls } from "@caucus/rpc";
+import { type Identity, type NodeCalls, PeerReleases } from "@caucus/rpc";
 import { openMemoryStorage } from "@caucus/storage";
 import { Deadlines } from "../src/runtime/deadlines.ts";
 import type { NodeContext } from "../src/runtime/node-context.ts";
@@ -28,6 +28,7 @@ export function testContext(given: Partial<NodeContext> = {}): NodeContext {
     slices,
     readers: new Readers(slices),
     calls: {} as NodeCalls,
+    releases: new PeerReleases(),
     logger: silentLogger,
     signal: new AbortController().signal,
     sleep: async () => {},
@@ -46,6 +47,7 @@ export function identityWith(member: Member, given: Partial<Identity> = {}): Ide
     leader: undefined,
     wallMs: 0,
     stateLevel: 2,
+    release: RELEASE,
     members: [],
     yieldsTo: undefined,
     ended: [],

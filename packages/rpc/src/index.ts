@@ -22,6 +22,7 @@ export type { LocalPeer } from "./grpc/protocol.ts";
 export type { RpcConnectionCounts, RpcConnections } from "./limits/rpc-connections.ts";
 export { GrpcPeerTransport } from "./peers/grpc-peer-transport.ts";
 export { COMPANY_MS, mayBelong, mayHoldReceipt } from "./peers/holder-witness.ts";
+export { PeerReleases } from "./peers/peer-releases.ts";
 export { DiskInquiry } from "./receipts/disk-inquiry.ts";
 export { PeerRegistry } from "./receipts/peer-registry.ts";
 export { ReceiptBook } from "./receipts/receipt-book.ts";

@@ -1,7 +1,9 @@
 /** The message streams over real sockets: T6 to T11 of docs/spec/rpc.md. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { afterEach, test } from "node:test";
+import { RELEASE } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { encodeMessages, type Receipts, type ReceiptTable } from "@caucus/raft";
 import { numbered, numbersOf, RecordingHandler } from "@caucus/raft/testing";
@@ -10,6 +12,7 @@ import { PEER_PROTOCOL } from "../src/grpc/protocol.ts";
 import type { HelloMessage, PeerAnswerMessage, PeerMessage } from "../src/messages/proto-types.ts";
 import { peerService } from "../src/messages/service-definitions.ts";
 import type { PeerLinkStatus } from "../src/peers/grpc-peer-transport.ts";
+import { PeerReleases } from "../src/peers/peer-releases.ts";
 import { MemoryLogger } from "./memory-logger.ts";
 import { startMuteServer } from "./mute-server.ts";
 import {
@@ -64,6 +67,7 @@ function hello(node: TestNode, change: Partial<HelloMessage> = {}): PeerMessage 
   return {
     hello: {
       ...{ protocol: PEER_PROTOCOL, cluster: CLUSTER, member, expectedKey: key, startCounter: 5 },
+      release: RELEASE,
       ...change,
     },
   };
@@ -415,18 +419,40 @@ test("T11: a peer that is removed gets the last answers, and is called no more; 
   await eventually("the end", () => a.transport.peerStatus(b.member.key) === undefined);
 });
 
-test("T39: an announcement goes only on a stream whose welcome has offered to take it", async () => {
+test("T39: a peer takes announcements while its stream is open", async () => {
   const handler = new RecordingHandler();
   const [one, two] = [await start({ label: 1 }), await start({ label: 2, handler })];
   const [from, to] = [one.member.key, two.member.key];
   const announce = (index: number) => ({ kind: "announce", from, to, term: 1, index }) as const;
   one.transport.setPeers([one.member, two.member]);
   assert.equal(one.transport.takesAnnouncements(to), false);
-  one.transport.send(announce(1));
   await eventually("the stream stands", () => isOpen(one, two));
   one.transport.send(announce(2));
   await eventually("one has come", () => handler.messages.length > 0);
   assert.deepEqual(handler.messages, [announce(2)]);
   await two.stop();
   await eventually("the offer ends with its stream", () => !one.transport.takesAnnouncements(to));
+});
+
+test("N57: members of an older release are refused in both directions, named or not", async () => {
+  const one = await start({ label: 1, handler: new RecordingHandler() });
+  const two = await start({ label: 2, handler: new RecordingHandler() });
+  one.registry.releases = new PeerReleases(async () => "0.7.0");
+  one.registry.setMembers([{ ...two.member, key: keyOf(9) }]);
+  for (const [release, told] of [
+    ["0.8.0", /^node 9 runs Caucus 0\.8\.0, but .* upgrade through /],
+    ["", /^node 9 runs Caucus 0\.7\.0, but /],
+    [RELEASE, /^$/],
+  ] as const) {
+    const { answers, call } = rawStream(one);
+    call.write(hello(one, { release }));
+    await eventually("an answer", () => answers.length > 0);
+    assert.match(answers[0]?.refusal?.message ?? "", told);
+  }
+  one.registry.releases.releaseOf = async () => "0.8.0";
+  one.transport.setPeers([one.member, two.member]);
+  await eventually("the link is refused", () =>
+    assert.match(one.transport.peerStatus(two.member.key)?.refusal ?? "", /runs Caucus 0\.8\.0/),
+  );
+  assert.equal(isOpen(one, two), false);
 });

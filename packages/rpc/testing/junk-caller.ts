@@ -2,7 +2,9 @@
  * A stranger that makes every call a node accepts from other nodes, with damaged bytes, extreme
  * values and lies. None of its requests is valid, so none may change anything.
  */
+
 import type { Rng } from "@caucus/base";
+import { RELEASE } from "@caucus/base";
 import {
   encodeMessages,
   encodeSnapshotHeader,
@@ -101,6 +103,7 @@ export class JunkCaller {
       lastIndex: 5,
       isDiscovered: false,
       stateLevel: 2,
+      release: RELEASE,
       placement: { zone: "a", isStandby: false },
     };
     const [method, body] = this.#values.pick(ADMIN_REQUESTS);
@@ -167,7 +170,7 @@ export class JunkCaller {
       for (let count = 0; count < STREAM_MESSAGES; count++) say({ frame: this.#frame() });
       call.end();
     });
-    say({ hello: { ...hello, startCounter: 1 } });
+    say({ hello: { ...hello, startCounter: 1, release: RELEASE } });
     return ended(call);
   }
 

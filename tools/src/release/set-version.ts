@@ -1,6 +1,6 @@
 /**
  * `npm run setversion -- 1.2.3`: sets the version of every package, and updates the references
- * between packages.
+ * between packages, and the releases that share a cluster.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { workspacesOf } from "../workspaces.ts";
@@ -24,7 +24,20 @@ const packages = Object.entries(lock.packages).map(([path, entry]) => {
   return [path, isOurs ? withVersion(entry) : entry];
 });
 write("package-lock.json", { ...lock, version, packages: Object.fromEntries(packages) });
+writeReleases("packages/base/src/release.ts");
 console.log(`All packages are ${version} now. CHANGELOG.md needs its heading.`);
+
+/** A patch or a candidate keeps its previous release. */
+function writeReleases(path: string): void {
+  const lineOf = (text: string): string => text.split(".", 2).join(".");
+  const text = readFileSync(path, "utf8");
+  const line = lineOf(/ RELEASE: string = "(.+)"/.exec(text)?.[1] ?? "");
+  const moved =
+    line === lineOf(version)
+      ? text
+      : text.replace(/(?<=PREVIOUS_RELEASE: string = ").+(?=")/, `${line}.0`);
+  writeFileSync(path, moved.replace(/(?<= RELEASE: string = ").+(?=")/, version));
+}
 
 function withVersion(manifest: Json): Json {
   const changed: Json = { ...manifest, version };

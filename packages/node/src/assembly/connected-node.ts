@@ -1,7 +1,8 @@
-import type { NodeCallHandler } from "@caucus/rpc";
+import { type NodeCallHandler, PeerReleases } from "@caucus/rpc";
 import type { GossipService } from "../api/gossip-service.ts";
 import { type RunningGossip, startGossip } from "../gossip/start-gossip.ts";
 import { Joiner } from "../membership/join/joiner.ts";
+import { findRelease } from "../membership/old-members.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { NodeRpc } from "../runtime/node-rpc.ts";
 import type { LocalNode } from "./local-node.ts";
@@ -19,9 +20,13 @@ export interface ConnectedNode extends LocalNode, NodeContext {
 export function connectNode(local: LocalNode, admin: NodeCallHandler["admin"]): ConnectedNode {
   const { alarm, config, lifecycle, logger, receipts, runtime } = local;
   const handler = createNodeCallHandler(local, admin);
+  const releases: PeerReleases = new PeerReleases((key, address) =>
+    findRelease(rpc.calls, key, address),
+  );
   const rpc = runtime.openRpc({
     handler,
     receipts,
+    releases,
     rng: runtime.rng,
     logger,
     security: config.security,
@@ -29,8 +34,8 @@ export function connectNode(local: LocalNode, admin: NodeCallHandler["admin"]): 
   });
   const { calls } = rpc;
   const lastIndex = (): number => lifecycle.active?.raft.driver.view().lastIndex ?? 0;
-  const joiner = new Joiner({ ...local, calls, lastIndex });
-  return { ...local, calls, handler, rpc, joiner, gossip: new NodeGossip(local) };
+  const joiner = new Joiner({ ...local, calls, releases, lastIndex });
+  return { ...local, calls, handler, rpc, joiner, releases, gossip: new NodeGossip(local) };
 }
 
 /** The gossip of a member, which begins when the node starts. */

@@ -18,7 +18,7 @@ import { Lifecycle } from "./lifecycle.ts";
 import type { NodeConfig } from "./node-options.ts";
 
 /** The first phase of a node: its storage, and all else that needs no other node. */
-export interface LocalNode extends Omit<NodeContext, "calls"> {
+export interface LocalNode extends Omit<NodeContext, "calls" | "releases"> {
   readonly config: NodeConfig;
   readonly storage: OpenedStorage;
   readonly runtime: Runtime;

@@ -1,3 +1,4 @@
+import { RELEASE } from "@caucus/base";
 import { readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import type {
   BootstrapPromise,
@@ -31,6 +32,7 @@ export function createNodeCallHandler(
         member: self,
         cluster,
         stateLevel: reportedLevel(node),
+        release: RELEASE,
         yieldsTo: shutdown.yielding?.to,
         ended: ended.all,
         origins: lifecycle.active?.clusterMonitor.origins ?? [],

@@ -1,7 +1,7 @@
 import type { Clock, Logger } from "@caucus/base";
 import type { Placement, StateStore } from "@caucus/kv";
 import type { Member } from "@caucus/raft";
-import type { NodeCalls } from "@caucus/rpc";
+import type { NodeCalls, PeerReleases } from "@caucus/rpc";
 import type { IdentityStore } from "@caucus/storage";
 import type { Deadlines } from "./deadlines.ts";
 import type { Readers } from "./readers.ts";
@@ -14,6 +14,7 @@ export interface NodeContext {
   readonly clock: Clock;
   /** Calls to other nodes. */
   readonly calls: NodeCalls;
+  readonly releases: PeerReleases;
   readonly logger: Logger;
   readonly identity: IdentityStore;
   readonly state: StateStore;

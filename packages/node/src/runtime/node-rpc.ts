@@ -9,6 +9,7 @@ import {
   type NodeCallHandler,
   type NodeCalls,
   PeerRegistry,
+  type PeerReleases,
   type ReceiptBook,
   RPC_DEFAULTS,
   type RpcConfig,
@@ -22,6 +23,7 @@ export interface NodeRpcOptions {
   /** Handles calls from other nodes. */
   readonly handler: NodeCallHandler;
   readonly receipts: ReceiptBook;
+  readonly releases: PeerReleases;
   readonly rng: Rng;
   readonly logger: Logger;
   /** Undefined on a node without a secret. */
@@ -89,6 +91,7 @@ export class GrpcNodeRpc implements NodeRpc {
       keepAliveTimeoutMs: stretchedMs(RPC_DEFAULTS.keepAliveTimeoutMs, electionTimeoutMs),
     };
     const registry = new PeerRegistry(receipts);
+    registry.releases = options.releases;
     this.calls = new GrpcNodeCalls(config, security, registry.reach);
     this.#options = options;
     this.#config = config;

@@ -1,4 +1,5 @@
 /** A member that replicates an application's state. It finds and guards its cluster as a node of Caucus does. */
+
 import { promisify } from "node:util";
 import { CaucusError, printable, silentLogger } from "@caucus/base";
 import {
@@ -12,13 +13,20 @@ import {
   memberOf,
   RaftDriver,
 } from "@caucus/raft";
-import type { AdminReply, JoinReply, JoinRequest, NodeCallHandler } from "@caucus/rpc";
+import {
+  type AdminReply,
+  type JoinReply,
+  type JoinRequest,
+  type NodeCallHandler,
+  PeerReleases,
+} from "@caucus/rpc";
 import type { LocalNode } from "../assembly/local-node.ts";
 import { createNodeCallHandler } from "../assembly/node-call-handler.ts";
 import { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
 import { introduce } from "../membership/introduction.ts";
 import { readPromise } from "../membership/join/intention.ts";
 import { Joiner } from "../membership/join/joiner.ts";
+import { findRelease, objectionToJoiner } from "../membership/old-members.ts";
 import { GrpcNodeRpc } from "../runtime/node-rpc.ts";
 import { FormerCluster, LIST_MEMBERS } from "./former-cluster.ts";
 import { COMMAND_BYTES_MAX, MemberRequests } from "./member-requests.ts";
@@ -35,6 +43,9 @@ export class StandaloneMember<State, Result> {
   readonly #machine: StoredStateMachine<State, Result>;
   readonly #rpc: GrpcNodeRpc;
   readonly #formerCluster: FormerCluster;
+  readonly #releases: PeerReleases = new PeerReleases((key, address) =>
+    findRelease(this.#rpc.calls, key, address),
+  );
   #logState: LogState;
   /** Resolves once the members that have left are on disk. */
   #formerNoted: Promise<void> = Promise.resolve();
@@ -44,6 +55,7 @@ export class StandaloneMember<State, Result> {
 
   constructor(node: LocalNode, machine: StoredStateMachine<State, Result>) {
     const { alarm, clock, config, deadlines, logger, receipts, runtime, storage } = node;
+    const releases = this.#releases;
     const usual = createNodeCallHandler(node, ({ method }) => this.#administer(method));
     const handler: NodeCallHandler = {
       ...usual,
@@ -56,7 +68,14 @@ export class StandaloneMember<State, Result> {
           this.#formerCluster.dialled(expectedKey, caller);
       },
     };
-    const options = { handler, receipts, rng: runtime.rng, logger, security: config.security };
+    const options = {
+      handler,
+      receipts,
+      releases,
+      rng: runtime.rng,
+      logger,
+      security: config.security,
+    };
     this.#node = node;
     this.#machine = machine;
     this.#logState = storage.logStore.opened;
@@ -92,6 +111,7 @@ export class StandaloneMember<State, Result> {
       await introduce({
         ...this.#node,
         calls,
+        releases: this.#releases,
         cluster,
         members: members.filter(({ key }) => key !== self.key),
         limitMs: config.raft.electionTimeoutMs,
@@ -123,7 +143,7 @@ export class StandaloneMember<State, Result> {
     // A crash came between the first entry of a new cluster and the record of its id.
     if (this.#logState.lastIndex > 0 && promises.current !== undefined)
       return await promises.create(promises.current.cluster, async () => {});
-    const context = { ...this.#node, calls: this.#rpc.calls };
+    const context = { ...this.#node, calls: this.#rpc.calls, releases: this.#releases };
     const bootstrap = new Bootstrap({
       ...context,
       joiner: this.#warningOfWaits(new Joiner({ ...context, lastIndex: () => 0 })),
@@ -248,7 +268,8 @@ export class StandaloneMember<State, Result> {
   }
 
   /** A newcomer becomes a learner. Who votes is the application's decision. */
-  async #admit({ cluster, member }: JoinRequest): Promise<JoinReply> {
+  async #admit(request: JoinRequest): Promise<JoinReply> {
+    const { cluster, member } = request;
     const [driver, { clock, promises }] = [this.#driver, this.#node];
     if (cluster !== promises.cluster)
       throw new CaucusError("wrong_cluster", "this is another cluster");
@@ -257,6 +278,8 @@ export class StandaloneMember<State, Result> {
     const { learners, members, voters } = configuration;
     if (role !== "leader")
       return { kind: "not-leader", leader: memberOf(configuration, leader ?? "") };
+    const tooOld = objectionToJoiner(this.#releases, request);
+    if (tooOld !== undefined) return { kind: "refused", message: tooOld };
     if (!isConfigurationCommitted)
       return { kind: "wait", message: "the members are being changed" };
     if (memberOf(configuration, member.key) !== undefined) return { kind: "member" };

@@ -102,7 +102,7 @@ export class GrpcNodeCalls implements NodeCalls {
       await this.#call(
         nodeCallService.Join,
         address,
-        { ...request, placement: request.placement ?? null },
+        { ...request, placement: request.placement ?? null, release: request.release ?? "" },
         timeoutMs,
       ),
     );

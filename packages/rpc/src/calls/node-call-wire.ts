@@ -25,9 +25,6 @@ import type {
   PromiseReply,
 } from "./node-calls.ts";
 
-const OLD_VERSION =
-  "it runs Caucus 0.1.0, which is incompatible with this version: stop all nodes that run 0.1.0, then start them with this version";
-
 export function toIdentityMessage(identity: Identity): IdentityMessage {
   const {
     cluster = "",
@@ -35,18 +32,15 @@ export function toIdentityMessage(identity: Identity): IdentityMessage {
     yieldsTo = "",
     placement = null,
     knowsPlacements = false,
+    release = "",
     ...same
   } = identity;
   const receipts = toReceiptTableMessage(identity.receipts);
-  return { ...same, cluster, leader, yieldsTo, placement, knowsPlacements, receipts };
+  return { ...same, cluster, leader, yieldsTo, placement, knowsPlacements, release, receipts };
 }
 
-/**
- * @throws CaucusError `unsupported` for a node of Caucus 0.1.0, which would misread every further
- * call; `invalid_argument` for anything that no node sends
- */
+/** @throws CaucusError `invalid_argument` for anything that no node sends */
 export function fromIdentityMessage(message: IdentityMessage): Identity {
-  if (message.stateLevel === 0) throw new CaucusError("unsupported", OLD_VERSION);
   return {
     member: checkMember(message.member, "member"),
     cluster: message.cluster === "" ? undefined : checkIdentity(message.cluster, "cluster"),
@@ -62,6 +56,7 @@ export function fromIdentityMessage(message: IdentityMessage): Identity {
     wallMs: checkCounter(message.wallMs, "wallMs"),
     ...(message.placement && { placement: message.placement }),
     ...(message.knowsPlacements && { knowsPlacements: true }),
+    ...(message.release && { release: message.release }),
   };
 }
 
@@ -114,6 +109,7 @@ export function fromJoinMessage(message: JoinRequestMessage): JoinRequest {
     member: checkMember(message.member, "member"),
     lastIndex: checkCounter(message.lastIndex, "lastIndex"),
     isDiscovered: message.isDiscovered,
+    ...(message.release && { release: message.release }),
     ...(message.placement && { placement: message.placement }),
     stateLevel: checkCounter(message.stateLevel, "stateLevel"),
   };

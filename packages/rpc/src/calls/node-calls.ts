@@ -13,8 +13,10 @@ export interface Identity {
   readonly lastIndex: number;
   /** The leader, as far as the node knows. */
   readonly leader: Member | undefined;
-  /** Newest state level that its build knows; 0 for Caucus 0.1.0. */
+  /** Newest state level that its build knows. */
   readonly stateLevel: number;
+  /** Absent up to 0.9.0. */
+  readonly release?: string;
   /** All current and former members of its cluster that it knows. */
   readonly members: readonly Member[];
   /**
@@ -69,6 +71,7 @@ export interface JoinRequest {
   readonly isDiscovered: boolean;
   /** As in {@link Identity}. */
   readonly stateLevel: number;
+  readonly release?: string;
   readonly placement?: Identity["placement"];
 }
 

@@ -100,7 +100,7 @@ export class GrpcPeerTransport implements PeerTransport {
   }
 
   takesAnnouncements(key: MemberKey): boolean {
-    return this.#links.get(key)?.takesAnnouncements === true;
+    return this.#links.get(key)?.state === "open";
   }
 
   sendSnapshot(

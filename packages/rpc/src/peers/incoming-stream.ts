@@ -6,7 +6,8 @@
  * If the cluster and keys of a frame do not match this node and the handshake, the rest of the
  * frame is not read. No frame counts before the receipt is on both disks (docs/design/membership.md).
  */
-import { CaucusError, DecodeError } from "@caucus/base";
+
+import { CaucusError, DecodeError, RELEASE } from "@caucus/base";
 import { decodeMessages, type FrameHeader, isIdentity, type MemberKey } from "@caucus/raft";
 import type { Identity } from "../calls/node-calls.ts";
 import { checkMember, OLD_COPY, PEER_PROTOCOL } from "../grpc/protocol.ts";
@@ -117,7 +118,7 @@ export class IncomingStream {
     };
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.end(), config.receiptTimeoutMs);
-    void this.#admit(this.#caller, identity);
+    void this.#admit(this.#caller, identity, member.label, hello.release);
   }
 
   #reportMistake(identity: Identity, { cluster, expectedKey, member }: HelloMessage): void {
@@ -125,7 +126,7 @@ export class IncomingStream {
       this.#context.mistakenFor(expectedKey, member);
   }
 
-  async #admit(caller: Caller, identity: Identity): Promise<void> {
+  async #admit(caller: Caller, identity: Identity, label: number, named: string): Promise<void> {
     const { calls, registry } = this.#context;
     const { from } = caller.header;
     const isMember = registry.configuredAddressOf(from) !== undefined;
@@ -135,6 +136,10 @@ export class IncomingStream {
       this.#refuseStranger(from, `key ${from} does not belong to a member of this cluster`);
       return;
     }
+    const address = addressOf(from) ?? registry.configuredAddressOf(from);
+    const release = await registry.releases.releaseOf(from, named, address);
+    const tooOld = registry.releases.judge(`node ${label}`, from, release);
+    if (tooOld !== undefined) this.#refuse({ reason: "PROTOCOL", message: tooOld });
     // If the member already has an open stream, the caller could be another process with a copied
     // disk. So issue a new receipt, whose number no other process can know.
     if (!this.#isOver) this.#giveReceipt(caller, this.#welcomed.has(from));
@@ -188,7 +193,7 @@ export class IncomingStream {
     const number = disk.ask(isAnew);
     if (number === undefined) return;
     const known = toReceiptTableMessage(this.#context.registry.receipts.table);
-    this.#call.write({ receipt: { key: header.to, number, known } });
+    this.#call.write({ receipt: { key: header.to, number, known, release: RELEASE } });
   }
 
   async #noted(caller: Caller, { number, receipts }: NotedMessage): Promise<void> {

@@ -8,9 +8,8 @@
  * In state `waiting`, messages are dropped, because Raft sends newer ones. In state `connecting`,
  * they are kept.
  */
-import { CaucusError, type Logger, type Rng } from "@caucus/base";
+import { CaucusError, type Logger, RELEASE, type Rng } from "@caucus/base";
 import { encodeMessages, type FrameHeader, type MemberKey, type Message } from "@caucus/raft";
-import { needsAnnouncements } from "@caucus/raft/internal";
 import type { ClientCall } from "../grpc/client-call.ts";
 import { limitConnecting, probe } from "../grpc/connect-limit.ts";
 import { Connection } from "../grpc/connection.ts";
@@ -73,7 +72,6 @@ export class PeerLink {
   /** When the log last said that the peer is away; undefined once it is back. */
   #warnedMs: number | undefined;
   #isClosed: boolean = false;
-  #takesAnnouncements: boolean = false;
 
   constructor(key: MemberKey, context: LinkContext) {
     this.key = key;
@@ -85,11 +83,6 @@ export class PeerLink {
 
   get state(): LinkState {
     return this.#state;
-  }
-
-  /** What the welcome of the open stream has said. The peer's next process may be of an older version. */
-  get takesAnnouncements(): boolean {
-    return this.#state === "open" && this.#takesAnnouncements;
   }
 
   /** The address of the open stream; undefined if none is open. */
@@ -128,9 +121,7 @@ export class PeerLink {
   }
 
   send(message: Message): void {
-    // Raft may have held the message back since an earlier stream, until its disk was done.
-    const isUnderstood = this.takesAnnouncements || !needsAnnouncements(message);
-    if (this.#state === "waiting" || !isUnderstood || !this.#queue.push(message)) {
+    if (this.#state === "waiting" || !this.#queue.push(message)) {
       this.#dropped++;
       return;
     }
@@ -210,12 +201,14 @@ export class PeerLink {
         member: self.member,
         expectedKey: this.key,
         startCounter: self.startCounter,
+        release: RELEASE,
       },
     });
   }
 
   /** Writes a receipt from the peer to the local disk, then confirms it to the peer. */
-  async #given(attempt: LinkAttempt, { key, known, number }: ReceiptMessage): Promise<void> {
+  async #given(attempt: LinkAttempt, receipt: ReceiptMessage): Promise<void> {
+    const { key, known, number, release } = receipt;
     const { config, registry } = this.#context;
     const { address, call } = attempt;
     const isFirst = this.#state === "connecting";
@@ -233,6 +226,7 @@ export class PeerLink {
         fail("no welcome");
         this.#warnIfAway(`${address} did not finish the handshake in time; a disk may hang`);
       }, config.receiptTimeoutMs);
+      if (!(await this.#acceptsRelease(attempt, release))) return;
     }
     try {
       const table = fromReceiptTableMessage(known, "known");
@@ -261,7 +255,6 @@ export class PeerLink {
     attempt.timer.unref();
     this.#refusal = undefined;
     this.#state = "open";
-    this.#takesAnnouncements = welcome.takesAnnouncements;
     const level = this.#warnedMs === undefined ? "debug" : "info";
     this.#warnedMs = undefined;
     logger[level]("connected to a peer", { peer: this.key, address });
@@ -280,6 +273,18 @@ export class PeerLink {
       this.#report(`the peer at ${address} is not ready yet, and says: ${refusal.message}`, "info");
     } else this.#report(`the peer at ${address} refuses this node: ${refusal.message}`);
     this.#fail(refusal.message, address);
+  }
+
+  /** N57: ends the attempt if the peer is too old. Resolves with whether the attempt goes on. */
+  async #acceptsRelease(attempt: LinkAttempt, named: string): Promise<boolean> {
+    const [{ releases }, { address }] = [this.#context.registry, attempt];
+    const release = await releases.releaseOf(this.key, named, address);
+    if (this.#attempt !== attempt) return false;
+    const refusal = releases.judge(`the peer at ${address}`, this.key, release);
+    if (refusal === undefined) return true;
+    this.#report(refusal);
+    this.#fail(refusal, address);
+    return false;
   }
 
   /** Logs a refusal only when it changes, not at each attempt. */

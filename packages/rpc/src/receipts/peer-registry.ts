@@ -1,6 +1,7 @@
 import { putNewest } from "@caucus/base";
 import type { Member, MemberKey } from "@caucus/raft";
 import { Reach } from "../grpc/reach.ts";
+import { PeerReleases } from "../peers/peer-releases.ts";
 import type { ReceiptBook } from "./receipt-book.ts";
 
 /** Limit on remembered keys. The oldest is dropped first. */
@@ -21,6 +22,7 @@ interface PeerRecord {
 export class PeerRegistry {
   /** Give it to the node's {@link NodeCalls} too, so that they know how far the peers are. */
   readonly reach: Reach = new Reach();
+  releases: PeerReleases = new PeerReleases();
   readonly receipts: ReceiptBook;
   readonly #peers: Map<MemberKey, PeerRecord> = new Map();
   #companyMs: number;

@@ -1,5 +1,12 @@
 /** Judges a running cluster. */
-import { printable } from "@caucus/base";
+
+import {
+  describeOldMember,
+  isReleaseTooOld,
+  PREVIOUS_RELEASE,
+  printable,
+  RELEASE,
+} from "@caucus/base";
 import { checkCredentials } from "./credential-checks.ts";
 import {
   durationText,
@@ -22,6 +29,7 @@ import {
   checkRestart,
   checkRuntime,
   checkSpace,
+  OF_OLD_MEMBER,
   warningsOf,
 } from "./node-checks.ts";
 import type { Survey, SurveyedNode } from "./survey.ts";
@@ -41,7 +49,12 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     identity: checkIdentity(survey),
     health: [...each(checkHealth), ...checkAnswers(survey)],
     quorum: checkQuorum(survey),
-    versions: [...checkVersions(survey), ...each(warningsOf("versions"))],
+    versions: [
+      ...checkOldMembers(survey),
+      ...checkOldAgents(survey),
+      ...checkVersions(survey),
+      ...each(warningsOf("versions")),
+    ],
     runtime: each(checkRuntime),
     settings: [...checkSettings(survey), ...each(checkConsulFiles)],
     certificates: each(checkCertificates),
@@ -104,26 +117,59 @@ function checkQuorum({ cluster, nodes }: Survey): Verdict[] {
   ];
 }
 
+/** A cluster that is old as a whole works, so that is only a warning. */
+function checkOldMembers({ nodes }: Survey): Verdict[] {
+  const refused = nodes.flatMap(({ readiness }) =>
+    readiness.reasons.filter((reason) => OF_OLD_MEMBER.test(reason)),
+  );
+  const old = nodes
+    .filter(({ view }) => isReleaseTooOld(view.node.version))
+    .map(({ member, view }) => describeOldMember(`node ${member.id}`, view.node.version));
+  return [...new Set([...refused, ...old])].map((sentence) => {
+    const [text = "", advice = ""] = sentence.split("; ");
+    return (refused.length > 0 ? problem : warning)(text, advice);
+  });
+}
+
+function checkOldAgents({ agents = [] }: Survey): Verdict[] {
+  const old = agents.filter(({ version = "" }) => isReleaseTooOld(version));
+  if (old.length === 0) return [];
+  const text = [
+    ...namesOf(old),
+    `members of ${RELEASE} may refuse some calls of an agent before ${PREVIOUS_RELEASE}`,
+  ].join("; ");
+  return [warning(text, "upgrade these agents, which can skip releases")];
+}
+
+function namesOf(agents: NonNullable<Survey["agents"]>): string[] {
+  return [
+    ...agents
+      .slice(0, NAMED_AGENTS_MAX)
+      .map(({ id, version }) => printable(`the agent ${id} runs ${version}`)),
+    ...(agents.length > NAMED_AGENTS_MAX ? [`${agents.length} agents differ in all`] : []),
+  ];
+}
+
 function checkVersions({ agents = [], cluster, nodes }: Survey): Verdict[] {
   const buildOf = ({ member, view }: SurveyedNode): string =>
     `${view.node.version}, which knows state level ${member.knownStateLevel ?? cluster.stateLevel}`;
   const builds = [...new Set(nodes.map(buildOf))];
   const odd = agents.filter(
-    ({ version = cluster.node.version }) => version !== cluster.node.version,
+    ({ version = cluster.node.version }) =>
+      version !== cluster.node.version && !isReleaseTooOld(version),
   );
+  // `checkOldMembers` has the advice for these, which is not to go on.
+  if (nodes.some(({ view }) => isReleaseTooOld(view.node.version))) return [];
   if (builds.length <= 1 && odd.length === 0) return builds.map(ok);
   const text = [
     ...nodes.map((node) => `node ${node.member.id} runs ${buildOf(node)}`),
-    ...odd
-      .slice(0, NAMED_AGENTS_MAX)
-      .map(({ id, version }) => printable(`the agent ${id} runs ${version}`)),
-    ...(odd.length > NAMED_AGENTS_MAX ? [`${odd.length} agents differ in all`] : []),
+    ...namesOf(odd),
     `the cluster is at level ${cluster.stateLevel}`,
   ].join("; ");
   return [warning(text, "finish the upgrade, one node at a time (docs/operating/upgrades.md)")];
 }
 
-/** A client gets different rights from members that differ in these. Older nodes do not tell theirs. */
+/** A client gets different rights from members that differ in these. */
 function checkSettings({ nodes }: Survey): Verdict[] {
   const idsBySetting = new Map<string, Map<number, number[]>>();
   for (const { member, metrics } of nodes) {

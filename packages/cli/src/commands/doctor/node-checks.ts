@@ -28,6 +28,9 @@ const TOLD_BY_METRICS =
 /** The warnings of a node that belong to another check than its health. Each ends with its advice. */
 const OF_CHECK = { versions: "--hold-state-level ", backup: "--backup-dir " } as const;
 
+/** N57: how a member names another one that it refuses. */
+export const OF_OLD_MEMBER: RegExp = /^node \d+ runs Caucus /;
+
 export function warningsOf(check: keyof typeof OF_CHECK): (node: SurveyedNode) => Verdict[] {
   return ({ readiness }) =>
     readiness.reasons
@@ -76,7 +79,7 @@ export function checkHealth({ metrics, readiness, view, whyNoMetrics }: Surveyed
   const { ready, reasons } = readiness;
   const stalls = reasons.filter((reason) => reason.startsWith(READ_STALL));
   const untold = reasons
-    .filter((reason) => !stalls.includes(reason))
+    .filter((reason) => !stalls.includes(reason) && !OF_OLD_MEMBER.test(reason))
     .filter((reason) => (judgeConsulFiles(reason) ?? judgeOwnCertificate(reason)) === undefined)
     .filter((reason) => !Object.values(OF_CHECK).some((start) => reason.startsWith(start)))
     .filter((reason) => whyNoMetrics !== undefined || !TOLD_BY_METRICS.test(reason));

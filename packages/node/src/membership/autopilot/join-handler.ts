@@ -5,6 +5,7 @@ import type { JoinReply, JoinRequest } from "@caucus/rpc";
 import { changeError } from "../../api/refusals.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
 import { recordPlacement } from "../../upkeep/placements.ts";
+import { objectionToJoiner } from "../old-members.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
 import type { JoinHistory } from "./join-history.ts";
@@ -40,9 +41,14 @@ export class JoinHandler {
   async join(request: JoinRequest): Promise<JoinReply> {
     const { history, observer, raft } = this.#parts;
     const isFromHere = request.cluster === raft.cluster;
-    // A node that sends a request wants to vote. Record this before calling `observe`, which
-    // uses it to list the candidates.
-    if (isFromHere && raft.status().role === "leader") history.recordRequest(request);
+    // N57: only a leader refuses, or one upgraded member would stop an old majority.
+    if (isFromHere && raft.status().role === "leader") {
+      const objection = objectionToJoiner(this.#parts.releases, request);
+      if (objection !== undefined) return { kind: "refused", message: objection };
+      // A node that sends a request wants to vote. Record this before calling `observe`, which
+      // uses it to list the candidates.
+      history.recordRequest(request);
+    }
     const state = observer.observe();
     if (state === undefined) return { kind: "not-leader", leader: raft.leader() };
     // One at a time: of two changes to the same configuration, only one can succeed.

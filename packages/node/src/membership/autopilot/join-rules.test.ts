@@ -78,7 +78,6 @@ describe("a node that the leader knows", () => {
         /knows only state levels up to 1, but the cluster has state level 2/,
       );
     }
-    assert.match(refusalOf(decide(state, requestOf(FOUR, { stateLevel: 0 }))), /runs Caucus 0.1.0/);
   });
 
   it("is refused under another label, and sent on when it means another cluster", () => {

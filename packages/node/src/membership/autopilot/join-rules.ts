@@ -74,9 +74,7 @@ export function decideJoin(
 /** N56: why a node's build can't handle the state of this cluster; undefined if it can. */
 export function objectionToBuild(known: number, needed: number): string | undefined {
   if (known >= needed) return undefined;
-  const build =
-    known === 0 ? "it runs Caucus 0.1.0" : `its build knows only state levels up to ${known}`;
-  return `${build}, but the cluster has state level ${needed}: start it with a newer build`;
+  return `its build knows only state levels up to ${known}, but the cluster has state level ${needed}: start it with a newer build`;
 }
 
 function decideKnown(

@@ -1,31 +1,27 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CaucusError } from "@caucus/base";
-import type { NodeCalls } from "@caucus/rpc";
+import { PREVIOUS_RELEASE } from "@caucus/base";
+import { type Identity, type NodeCalls, PeerReleases } from "@caucus/rpc";
 import { CLUSTER, FIVE_MEMBERS } from "../../../test/autopilot-states.ts";
+import { identityWith } from "../../../test/test-context.ts";
 import { Joiner } from "./joiner.ts";
 
-test("N57: a node of a version that can't be talked to is not asked, and the answer says so", async () => {
-  const asked: string[] = [];
+const [self, member] = FIVE_MEMBERS;
+
+/** Why the member was not asked; empty if it was. */
+async function objection(said: Partial<Identity>, found?: string): Promise<string> {
   const calls: Pick<NodeCalls, "identify" | "join"> = {
-    async identify(address) {
-      if (address === "old:1") throw new CaucusError("unsupported", "it runs Caucus 0.1.0");
-      if (address === "silent:1") throw new CaucusError("unavailable", "no answer");
-      return {} as Awaited<ReturnType<NodeCalls["identify"]>>;
-    },
-    async join(address) {
-      asked.push(address);
-      return { kind: "member" };
-    },
+    identify: async () => identityWith(member, said),
+    join: async () => ({ kind: "member" }),
   };
-  const [self] = FIVE_MEMBERS;
-  const parts = { self, stateLevel: 2, calls: calls as NodeCalls, lastIndex: () => 0 };
-  const joiner = new Joiner(parts);
-  assert.deepEqual(await joiner.ask(CLUSTER, ["old:1", "silent:1"], false), {
-    kind: "other-version",
-    message: "old:1: it runs Caucus 0.1.0",
-  });
-  assert.deepEqual(asked, []);
-  assert.deepEqual(await joiner.ask(CLUSTER, ["old:1", "new:1"], false), { kind: "member" });
-  assert.deepEqual(asked, ["new:1"]);
+  const releases = new PeerReleases(async () => found);
+  const parts = { self, releases, stateLevel: 2, calls: calls as NodeCalls };
+  const answer = await new Joiner({ ...parts, lastIndex: () => 0 }).ask(CLUSTER, ["a:1"], false);
+  return answer.kind === "member" ? "" : answer.message;
+}
+
+test("N57: a node asks no member of an older release to add it", async () => {
+  assert.match(await objection({ release: "0.8.0" }), /node 2 runs Caucus 0\.8\.0, but /);
+  assert.match(await objection({ release: "" }, "0.8.0"), /node 2 runs Caucus 0\.8\.0, but /);
+  assert.equal(await objection({ release: PREVIOUS_RELEASE }, "0.8.0"), "");
 });

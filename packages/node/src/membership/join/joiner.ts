@@ -1,7 +1,8 @@
-import { assertNever, CaucusError } from "@caucus/base";
+import { assertNever, CaucusError, RELEASE } from "@caucus/base";
 import type { ClusterId } from "@caucus/raft";
 import type { JoinReply, JoinRequest } from "@caucus/rpc";
 import type { NodeContext } from "../../runtime/node-context.ts";
+import { objectionToNode } from "../old-members.ts";
 
 /** Longer than `CHANGE_TIMEOUT_MS`, which the leader may need for the membership change, in ms. */
 const JOIN_TIMEOUT_MS = 12_000;
@@ -16,7 +17,8 @@ export type JoinAnswer =
   /** No member decided, and at least one runs a version with which this node can't communicate. */
   | { readonly kind: "other-version"; readonly message: string };
 
-export interface JoinerParts extends Pick<NodeContext, "calls" | "self" | "stateLevel"> {
+export interface JoinerParts
+  extends Pick<NodeContext, "calls" | "releases" | "self" | "stateLevel"> {
   readonly placement?: NodeContext["placement"];
   /** The last index of this node's log; 0 if it is empty. */
   readonly lastIndex: () => number;
@@ -46,6 +48,7 @@ export class Joiner {
       lastIndex: lastIndex(),
       isDiscovered,
       stateLevel,
+      release: RELEASE,
       ...(placement && { placement }),
     };
     const open = [...new Set(addresses)];
@@ -86,12 +89,12 @@ export class Joiner {
     return { kind: "wait", message };
   }
 
-  /**
-   * N57: identifies the node first, because a node with another version would misread the request.
-   */
+  /** N57: identifies the node first, because an older leader would add this node, only to be refused by it. */
   async #askAt(address: string, request: JoinRequest): Promise<JoinReply> {
-    const { calls } = this.#parts;
-    await calls.identify(address, IDENTIFY_TIMEOUT_MS);
+    const { calls, releases } = this.#parts;
+    const identity = await calls.identify(address, IDENTIFY_TIMEOUT_MS);
+    const objection = await objectionToNode(releases, identity, address);
+    if (objection !== undefined) throw new CaucusError("unsupported", objection);
     return await calls.join(address, request, JOIN_TIMEOUT_MS);
   }
 }
