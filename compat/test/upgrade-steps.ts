@@ -28,37 +28,6 @@ export async function assertRegistryIsWhole(
   }
 }
 
-const WITH_URLS = {
-  Name: "by-url",
-  Address: "http://localhost",
-  Tags: Array.from({ length: 300 }, (_, at) => `${at}`.padEnd(400, "x")),
-  TaggedAddresses: { grpc: { Address: "grpc://127.0.0.1:9000", Port: 9000 } },
-};
-
-async function registerUrls({ apiAddress }: Endpoint): Promise<string> {
-  const request = { method: "PUT", body: JSON.stringify(WITH_URLS) };
-  const answer = await fetch(`http://${apiAddress}/v1/agent/service/register`, request);
-  return `${answer.status} ${await answer.text()}`;
-}
-
-/** What only this build can register must reach an old agent, and an old client, unchanged. */
-export async function assertUrlIsServed(
-  agent: Endpoint,
-  { apiAddress }: Endpoint,
-  createOldClient: typeof createClient,
-): Promise<void> {
-  assert.equal(await registerUrls(agent), "200 ");
-  const [{ Service }] = Object(
-    (await ask({ apiAddress }, "/v1/health/service/by-url?consistent")).body,
-  );
-  const { Address, TaggedAddresses, Tags } = Service;
-  assert.deepEqual({ Name: Service.Service, Address, Tags, TaggedAddresses }, WITH_URLS);
-  for (const node of [agent.apiAddress, apiAddress]) {
-    const [found] = await createOldClient({ endpoints: [`http://${node}`] }).discover("by-url");
-    assert.equal(found?.address, WITH_URLS.Address);
-  }
-}
-
 /** A range that is sliced from state level 14 on. Each build must count it, and see none of it afterwards. */
 export async function assertDeletesRange({ apiAddress }: Endpoint, prefix: string): Promise<void> {
   const client = createClient({ endpoints: [`http://${apiAddress}`], timeoutMs: 20_000 });

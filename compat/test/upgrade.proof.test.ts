@@ -21,7 +21,6 @@ import { ROOT, run } from "../src/releases.ts";
 import {
   assertDeletesRange,
   assertRegistryIsWhole,
-  assertUrlIsServed,
   registerChecked,
   replace,
   startAgent,
@@ -83,7 +82,6 @@ test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails n
       );
       for (const each of [agent, oldAgent]) await registerChecked(each, "later");
       await assertRegistryIsWhole([agent, oldAgent, ...cluster.nodes], "later");
-      await assertUrlIsServed(agent, oldAgent, oldClient.createClient);
       assert.equal(await askConsul(agent, `kv/held?acquire=${ID}`), "true");
       assert.equal(
         (await ask(oldAgent, "/api/write", { json: { key: "k", value: "v" } })).status,

@@ -20,8 +20,8 @@ export interface Answer<Properties> {
 }
 
 /**
- * The schema of an answer, or a part of one, that always has all of these fields. Fields added in a
- * later release don't belong here: clients would reject answers of older nodes, which lack them.
+ * The schema of an answer, or a part of one, that always has all of these fields. A new field
+ * belongs here only from the next release on: clients would reject the answers of the last one.
  */
 export function answerOf<const Properties extends object>(
   properties: Properties,
@@ -30,7 +30,7 @@ export function answerOf<const Properties extends object>(
   return { type: "object", required, properties };
 }
 
-/** Like {@link answerOf}, with further fields that an older node does not send. */
+/** Like {@link answerOf}, with further fields that may be absent. */
 export function withOptional<const Optional extends object, const Properties extends object>(
   optional: Optional,
   properties: Properties,

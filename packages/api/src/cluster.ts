@@ -146,30 +146,26 @@ export const stableStatus = answerOf({
 
 const status = {
   description: "The cluster, as seen by one node.",
-  ...withOptional(
-    {
-      hand_over: {
-        type: "boolean",
-        description: "The policy: whether a leader that limps hands over.",
-      },
+  ...answerOf({
+    ...statusFields,
+    members: { type: "array", items: member },
+    nominees: {
+      ...nominees,
+      items: answerOf({ ...nomineeFields, waits_for: { type: "string" } }),
     },
-    {
-      ...statusFields,
-      members: { type: "array", items: member },
-      nominees: {
-        ...nominees,
-        items: answerOf({ ...nomineeFields, waits_for: { type: "string" } }),
-      },
-      commit_index: { type: "integer" },
-      applied_index: { type: "integer" },
-      last_log_index: { type: "integer" },
-      compacted_index: { type: "integer" },
-      revision: {
-        type: "integer",
-        description: "Revision of the whole store; increases by one with each write.",
-      },
+    commit_index: { type: "integer" },
+    applied_index: { type: "integer" },
+    last_log_index: { type: "integer" },
+    compacted_index: { type: "integer" },
+    revision: {
+      type: "integer",
+      description: "Revision of the whole store; increases by one with each write.",
     },
-  ),
+    hand_over: {
+      type: "boolean",
+      description: "The policy: whether a leader that limps hands over.",
+    },
+  }),
 } as const;
 
 /** The cluster as one node sees it. */

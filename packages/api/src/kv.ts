@@ -237,6 +237,7 @@ const listed = answerOf({
     description:
       "Whether to ask for another page. With an old `revision`, that may turn out to be empty.",
   },
+  revision: { type: "integer", description: "The revision that this page shows." },
 });
 
 const page = {
@@ -244,7 +245,6 @@ const page = {
   ...listed,
   properties: {
     ...listed.properties,
-    revision: { type: "integer", description: "The revision that this page shows." },
     count: { type: "integer", description: "With `count_only`: the number of keys." },
   },
 } as const;

@@ -50,7 +50,7 @@ export const topSchema = {
         description: "The members whose calls are not included.",
         items: answerOf({
           id: { type: "integer" },
-          reason: { type: "string", enum: ["no answer", "older release"] },
+          reason: { type: "string", enum: ["no answer"] },
         }),
       },
     }),

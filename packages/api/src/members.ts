@@ -51,7 +51,7 @@ const member = {
     ...memberFields.properties,
     registry_name: {
       ...optionalString,
-      description: "Its name in the service registry. Absent before 0.4.0.",
+      description: "Its name in the service registry.",
     },
   },
 } as const;

@@ -47,7 +47,7 @@ export const reportsSchema = {
           report: {
             ...report,
             type: ["object", "null"],
-            description: "Null also for a member of 0.2.0.",
+            description: "Null if it has not answered.",
           },
         }),
       },

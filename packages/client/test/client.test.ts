@@ -315,6 +315,7 @@ const STORED: StoredBody = {
 
 const CLUSTER_BODY: ClusterBody = {
   cluster_id: "c0ffee",
+  hand_over: true,
   policy: { automatic: true, paused: [7] },
   decisions: [{ time: "2026-01-01T00:00:00.000Z", decision: "x", reason: "y" }],
   nominees: [],

@@ -15,6 +15,7 @@ describe("lists and bytes", () => {
           { key: "b", value: "/wA=", ...RECORD, encoding: "base64" },
         ],
         more: true,
+        revision: 9,
       },
     }));
     const client = createClient({ endpoints: [node.endpoint] });

@@ -137,7 +137,7 @@ test("a watch that can't begin says what has failed, even if its last attempts m
 });
 
 test("a mirror watches from the revision of its list, and lists again after a compaction", async (t) => {
-  const page = (more: boolean, ...entries: readonly object[]) => ({ more, entries });
+  const page = (more: boolean, ...entries: readonly object[]) => ({ more, entries, revision: 10 });
   const answers = [
     ...[
       retentionAt(10),

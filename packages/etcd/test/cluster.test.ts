@@ -209,8 +209,7 @@ test("E60: /readyz fails for corrupt data and on a learner, but not for a full d
   };
   assert.equal(await failed(""), "503 data_corruption non_learner");
   assert.equal(await failed("/non_learner?exclude=non_learner"), "503 non_learner");
-  for (const name of ["data_corruption", "CORRUPT"])
-    assert.equal(await failed(`?exclude=non_learner&exclude=${name}`), "200");
+  assert.equal(await failed("?exclude=non_learner&exclude=data_corruption"), "200");
 });
 
 test("the status of a member in memory has what etcdctl 3.6 divides by and shows", async () => {

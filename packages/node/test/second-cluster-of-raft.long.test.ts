@@ -5,16 +5,7 @@ import { eventually } from "@caucus/base/testing";
 import { GrpcNodeCalls } from "@caucus/rpc";
 import { createSecret } from "@caucus/security";
 import { FormerCluster } from "../src/standalone/former-cluster.ts";
-import {
-  ALONE,
-  afterLoss,
-  idsIn,
-  LISTENING,
-  loggerOf,
-  ONE,
-  PATIENT,
-  starter,
-} from "./standalone-members.ts";
+import { ALONE, afterLoss, idsIn, loggerOf, ONE, PATIENT, starter } from "./standalone-members.ts";
 
 describe("N310: a founder that has lost its disk", { concurrency: true }, () => {
   it("stops once the others are back, and serves only while they are away", async (t) => {
@@ -70,17 +61,4 @@ test("N310: a cluster is not stopped by one that had its port, or that has anoth
   await eventually("it has been dialled", () => /can't be verified/.test(`${warnings}`));
   assert.equal(await stranger.propose(ONE, PATIENT), 1);
   assert.equal(dialled.mock.callCount(), 0);
-});
-
-test("N310: members that list nobody, as those of 0.6.0, keep a founder from starting, but stop none", async (t) => {
-  const [start, second, third] = await afterLoss(t);
-  const error = { code: "unsupported", message: "" } as const;
-  t.mock.method(GrpcNodeCalls.prototype, "admin", async () => ({ kind: "failed", error }));
-  await assert.rejects(start(1, LISTENING), /creates no second cluster.*knows a member at/);
-  for (const member of [second, third]) await member.stop();
-  const warnings: string[] = [];
-  const founder = await start(1, { ...ALONE, logger: loggerOf(warnings) });
-  await start(2);
-  await eventually("it warns", () => /may be two clusters/.test(`${warnings}`));
-  assert.equal(await founder.propose(ONE, PATIENT), 1);
 });

@@ -5,7 +5,6 @@ import { silentLogger } from "@caucus/base";
 import type { DatagramTransport } from "@caucus/chitchat";
 import { VirtualCluster } from "@caucus/chitchat/testing";
 import { GOSSIP_CLUSTER } from "../src/defaults.ts";
-import { advertisedKeys } from "../src/gossip/advertisement.ts";
 import { type RunningGossip, startGossip } from "../src/gossip/start-gossip.ts";
 
 const [A, B, RESTORED] = ["a", "b", "e"].map((digit) => digit.repeat(32)) as [
@@ -193,16 +192,14 @@ for (const [name, seeds] of [
   });
 }
 
-test("N159: an agent of 0.2.0 as a seed stands for the only cluster in sight, and for none of two", async () => {
+test("N159: a node of another program as a seed stands for the only cluster in sight, and for none of two", async () => {
   const world = new World();
   await world.withReusedAddress();
   world.virtual.network.heal();
-  const service = { type: "api_gateway", host: at(1), shard: 0 } as const;
   await world.virtual.start(0, {
     listenAddress: at(3),
     seeds: [at(2)],
     clusterId: GOSSIP_CLUSTER,
-    keyValues: advertisedKeys({ apiAddress: at(3), version: "0.2.0", raft: undefined, service }),
   });
   assert.deepEqual(await world.choices(await world.start(4, { seeds: [3] }), 5_000), [
     "unknown",

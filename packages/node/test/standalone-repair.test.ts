@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { createSecret } from "@caucus/security";
-import { MemberRequests } from "../src/standalone/member-requests.ts";
 import { ALONE, afterLoss, idsIn, LISTENING, ONE, PATIENT } from "./standalone-members.ts";
 
 test("N310: a founder that has lost its disk creates no cluster, even after its removal, and returns as it is told", async (t) => {
@@ -40,16 +39,6 @@ test("N311: any member removes any, but never the last voter or one that the maj
     outcome: "not_applied",
     message: /remaining voters are down/,
   });
-  const older = t.mock.method(MemberRequests.prototype, "accept");
-  older.mock.mockImplementation((_write, reply) =>
-    reply({ kind: "refused", reason: "not-understood" }),
-  );
-  await assert.rejects(follower.remove(1, PATIENT), {
-    code: "unsupported",
-    outcome: "not_applied",
-    message: /runs 0.6.0/,
-  });
-  older.mock.restore();
   await follower.remove(1, PATIENT);
   assert.deepEqual(idsIn(follower), [2, 3]);
   const learner = await start(1, { join: start.addresses });

@@ -12,7 +12,7 @@ import { PEER_PROTOCOL } from "../src/grpc/protocol.ts";
 import type { HelloMessage, PeerAnswerMessage, PeerMessage } from "../src/messages/proto-types.ts";
 import { peerService } from "../src/messages/service-definitions.ts";
 import type { PeerLinkStatus } from "../src/peers/grpc-peer-transport.ts";
-import { PeerReleases } from "../src/peers/peer-releases.ts";
+import { PeerReleases } from "../src/receipts/peer-releases.ts";
 import { MemoryLogger } from "./memory-logger.ts";
 import { startMuteServer } from "./mute-server.ts";
 import {

@@ -184,7 +184,7 @@ export class MemberCalls {
     const answer = await exchange.overRelay();
     if (answer !== undefined || kind !== "feed") return answer;
     throw new Error(
-      `it does not take this agent: ${exchange.member.relay.whyDeclined ?? "it is stopping, or older than 0.6.0"}`,
+      `it does not take this agent: ${exchange.member.relay.whyDeclined ?? "it is stopping"}`,
     );
   }
 
@@ -238,10 +238,6 @@ function jsonOf({ bytes }: WholeAnswer): JsonAnswer | undefined {
 
 /** The error that a member's answer stands for. */
 function errorOf(answer: WholeAnswer, problem: JsonAnswer, kind: Question["kind"]): CaucusError {
-  if (answer.status === 404) {
-    const message = "its member has no registry, which begins with Caucus 0.3.0";
-    return new CaucusError("unavailable", message, { outcome: "not_applied" });
-  }
   const { code, detail, reason } = problem;
   const outcome = kind === "can" ? "not_applied" : problem["outcome"];
   return new CaucusError(isErrorCode(code) ? code : "internal", String(detail), {

@@ -6,8 +6,8 @@ import { RELAY_MESSAGE_BYTES_MAX, RELAY_PATH, RELAY_PROTOCOL } from "./relay-mes
 import { whenConnected } from "./when-connected.ts";
 
 /**
- * How long an upgrade may take, and for how long a member that has declined it is not asked again. One of
- * 0.4.0 always declines. At a load balancer, the next connection may lead to another member.
+ * How long an upgrade may take, and for how long a member that has declined it is not asked again.
+ * At a load balancer, the next connection may lead to another member.
  */
 const OF_MEMBER = { upgradeMsMax: 5_000, declinedMs: 5_000 } as const;
 const OF_BALANCER = { upgradeMsMax: 2_000, declinedMs: 500 } as const;
@@ -31,7 +31,7 @@ const PINGS_WITHOUT_GOSSIP = { intervalMs: 6_000, timeoutMs: 10_000 } as const;
 
 const REFUSALS: Readonly<Record<number, string>> = {
   400: "it may demand TLS, for which this agent needs --secret-file",
-  404: "it is an agent, or older than 0.5.0",
+  404: "it is an agent",
   421: "it does not know the host name in --seed; see its --http-hosts",
   503: "it is stopping, or has no free connection",
 };

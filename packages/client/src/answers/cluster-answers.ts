@@ -170,7 +170,7 @@ export interface ClusterAnswer {
   /** Revision of the whole store; increases by one with each write. */
   readonly revision: number;
   /** The policy: whether a leader that limps hands over. */
-  readonly handOver: boolean | undefined;
+  readonly handOver: boolean;
 }
 export const readClusterAnswer: Read<ClusterAnswer> = objectOf({
   clusterId: ["cluster_id", optional(text)],
@@ -198,7 +198,7 @@ export const readClusterAnswer: Read<ClusterAnswer> = objectOf({
   lastLogIndex: ["last_log_index", number],
   compactedIndex: ["compacted_index", number],
   revision: ["revision", number],
-  handOver: ["hand_over", optional(boolean)],
+  handOver: ["hand_over", boolean],
 });
 
 /** The cluster, as seen by this node; undefined on a node that only gossips. */
@@ -389,7 +389,7 @@ export interface KnownMember {
   readonly securityMode: "mixed" | "required" | undefined;
   /** The ids of its secrets, the one in use first. */
   readonly secretIds: readonly string[] | undefined;
-  /** Its name in the service registry. Absent before 0.4.0. */
+  /** Its name in the service registry. */
   readonly registryName: string | undefined;
 }
 export const readKnownMember: Read<KnownMember> = objectOf({
@@ -457,7 +457,7 @@ export interface MemberReport {
   readonly id: number;
   /** Whether it has answered within a second. */
   readonly answers: boolean;
-  /** Undefined also for a member of 0.2.0. */
+  /** Undefined if it has not answered. */
   readonly report:
     | {
         /** The last entry that it has applied. */

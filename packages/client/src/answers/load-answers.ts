@@ -37,7 +37,7 @@ export interface TopView {
   /** The members whose calls are not included. */
   readonly missing: readonly {
     readonly id: number;
-    readonly reason: "no answer" | "older release";
+    readonly reason: "no answer";
   }[];
 }
 export const readTopView: Read<TopView> = objectOf({
@@ -50,7 +50,7 @@ export const readTopView: Read<TopView> = objectOf({
     listOf(
       objectOf({
         id: ["id", number],
-        reason: ["reason", oneOf("no answer", "older release")],
+        reason: ["reason", oneOf("no answer")],
       }),
     ),
   ],

@@ -73,14 +73,14 @@ export interface PageAnswer {
   /** Whether to ask for another page. With an old `revision`, that may turn out to be empty. */
   readonly more: boolean;
   /** The revision that this page shows. */
-  readonly revision: number | undefined;
+  readonly revision: number;
   /** With `count_only`: the number of keys. */
   readonly count: number | undefined;
 }
 export const readPageAnswer: Read<PageAnswer> = objectOf({
   entries: ["entries", listOf(readEntryAnswer)],
   more: ["more", boolean],
-  revision: ["revision", optional(number)],
+  revision: ["revision", number],
   count: ["count", optional(number)],
 });
 

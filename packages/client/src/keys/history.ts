@@ -31,7 +31,7 @@ export interface HistoryCalls {
   ): AsyncIterable<RevisionChanges>;
   /**
    * The revision that was the latest one then. Fails with `compacted` for a time before the dated history.
-   * With `{ from }`, it is the first revision from that one on that has a date; that needs nodes of 0.7.0.
+   * With `{ from }`, it is the first revision from that one on that has a date.
    */
   revisionAt(
     time: Date | number | { readonly from: number },

@@ -11,7 +11,7 @@ export type StoredValue<Value = string> = Omit<
   ListEntry<Value>,
   "key" | "keyEncoding" | "lease" | "flags" | "holder"
 > & {
-  /** The lease of the key, if it has one. Nodes before 0.3.0 do not say. */
+  /** The lease of the key, if it has one. */
   readonly lease?: string | undefined;
   /** From `get`: the flags that Consul's API shows, and the session that holds the key, if it has them. */
   readonly flags?: string | undefined;
@@ -63,8 +63,7 @@ export function readPage(
     prefix,
     after,
     consistency,
-    // Nodes of 0.1.0 do not know this parameter, and have only keys that are text.
-    after_encoding: afterEncoding === "utf-8" ? undefined : afterEncoding,
+    after_encoding: afterEncoding,
     keys_only: keysOnly ? "true" : undefined,
     count_only: countOnly ? "true" : undefined,
     limit: limit?.toString(),

@@ -54,7 +54,7 @@ export const ETCD_SCHEMA = {
         placeholder: "ROLE",
         defaultText: "none",
         requires: ["clientCaFile"],
-        doc: "A role that every certificate from --client-ca-file has on the etcd port, from state level 11 (0.5.0) on. With admin, such clients may do everything that an etcd without authentication allows.",
+        doc: "A role that every certificate from --client-ca-file has on the etcd port. With admin, such clients may do everything that an etcd without authentication allows.",
       },
       etcdAnonymousRole: {
         type: "text",
@@ -62,7 +62,7 @@ export const ETCD_SCHEMA = {
         defaultText: "none",
         excludes: ["etcdClientCertAuth", "clientCertAuth"],
         hint: "where clients need a certificate, use --etcd-certificate-role",
-        doc: "With a secret: the role of unauthenticated etcd clients, from state level 11 (0.5.0) on. They still need TLS.",
+        doc: "With a secret: the role of unauthenticated etcd clients. They still need TLS.",
       },
       etcdAuthTokenTtlMs: declared(
         AUTH_TOKEN_TTL_MS,

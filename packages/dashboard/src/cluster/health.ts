@@ -4,7 +4,7 @@ import { counted } from "../parts/words.ts";
 
 export interface Member extends MemberView {
   readonly answers: boolean;
-  /** Undefined if it does not answer, or runs a release that makes no reports. */
+  /** Undefined if it does not answer. */
   readonly report: MemberReport["report"];
 }
 

@@ -114,7 +114,7 @@ interface Deletion {
   readonly last: Version | undefined;
 }
 
-/** The time and the user of a change. Shows nothing if they are compacted, or the member is older. */
+/** The time and the user of a change. Shows nothing if they are compacted. */
 function MadeBy({ name, revision }: { readonly name: string; readonly revision: number }): VNode {
   const { client } = useSession();
   const load = async (signal: AbortSignal): Promise<Partial<RevisionChanges>> =>
@@ -187,7 +187,7 @@ async function readVersions(
   const { oldestRevision } = await client.retention({ signal });
   const versions = [first];
   for (let last = first; versions.length <= PAGE_VERSIONS && last.modRevision > oldestRevision; ) {
-    // Before a first version, the key's last change was a deletion. A member of 0.5.0 can't list that.
+    // Before a first version, the key's last change was a deletion.
     const ended =
       last.version > 1
         ? last.modRevision

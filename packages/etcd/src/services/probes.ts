@@ -50,8 +50,6 @@ export async function answerProbe(
       text: JSON.stringify({ health: String(!reason), reason }),
     };
   }
-  // Probes that were written for Caucus 0.5.0 name the alarm.
-  if (excluded.includes("CORRUPT")) excluded.push("data_corruption");
   let [lines, hasFailed] = ["", false];
   for (const [own, check] of Object.entries(CHECKS)) {
     const [, group, name = ""] = own.split("/");

@@ -75,8 +75,7 @@ const DEFINITION: Fields<Stored<CheckDefinition>> = {
 const RESULT: Fields<CheckResult> = { status: oneOf("status", CHECK_STATUSES), output: TEXT };
 
 /**
- * An HTTP check has its TLS in the URL, so that byte says whether it follows redirects. Nodes of 0.3.0
- * keep the byte and pass over it, so they can read such a check at any state level.
+ * An HTTP check has its TLS in the URL, so that byte says whether it follows redirects.
  */
 function withRedirects<Whole extends CheckDefinition>(stored: Field<Stored<Whole>>): Field<Whole> {
   return {

@@ -68,7 +68,8 @@ export interface AdminCalls {
   readonly "renew-leases": Call<
     {
       readonly leases: readonly string[];
-      readonly canBePartial?: boolean;
+      /** Always true. Without it, a leader of 0.9.0 waits for every lease. */
+      readonly canBePartial: boolean;
       /** The member that sends the call, and its term at that moment. */
       readonly asker?: { readonly key: string; readonly term: number };
     },
@@ -98,7 +99,7 @@ export interface AdminCalls {
 /** The time to live of each lease in ms; 0 if it does not exist. */
 export interface LeaseTimes {
   readonly ttlsMs: readonly number[];
-  /** Only with `canBePartial`: the positions whose times mean nothing. Those leases are sent again. */
+  /** The positions whose times mean nothing. Those leases are sent again. */
   readonly undecided?: readonly number[];
 }
 
@@ -204,7 +205,7 @@ const FIELDS: {
   "renew-leases": {
     request: {
       leases: listOf("leases", lease, RENEWED_LEASES_MAX),
-      canBePartial: optional(flag),
+      canBePartial: flag,
       asker: optional(objectOf("a key and a term", { key, term: index })),
     },
     result: {

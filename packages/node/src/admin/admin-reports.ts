@@ -18,7 +18,7 @@ export interface DigestRequest {
 export interface DiskReport {
   readonly key: MemberKey;
   readonly state: DiskState;
-  /** The stamps of these names that this disk allows. Absent if space is plentiful, and before 0.6.0. */
+  /** The stamps of these names that this disk allows. Absent if space is plentiful. */
   readonly copyingBytesMax?: number | undefined;
   readonly compactingBytesMax?: number | undefined;
 }
@@ -29,7 +29,7 @@ export interface DiskOrders {
   readonly mustFollow: boolean;
   /** No member that follows needs the log up to here. */
   readonly neededAfter: LogIndex;
-  /** N340: whether the default retention has fallen back to an hour. Absent before 0.9.0. */
+  /** N340: whether the default retention has fallen back to an hour. */
   readonly isHistoryTooLarge?: boolean | undefined;
 }
 
@@ -50,7 +50,7 @@ export interface HashReport {
   readonly key: MemberKey;
   readonly span?: ComparedSpan | undefined;
   readonly hash?: number | undefined;
-  /** Asks for the next comparison now. A leader of 0.3.0 passes over this. */
+  /** Asks for the next comparison now. */
   readonly isOutdated?: boolean | undefined;
 }
 

@@ -24,13 +24,12 @@ export interface MemberReport {
   /** As in its readiness. */
   readonly warnings: readonly string[];
   readonly events: readonly MemberEvent[];
-  /** Only if it was asked for, and since 0.6.0. */
+  /** Only if it was asked for. */
   readonly traffic?: TrafficReport | undefined;
 }
 
 export interface MemberSurvey {
   readonly label: number;
-  readonly answers: boolean;
-  /** Undefined also for a member of 0.2.0. */
+  /** Undefined if it has not answered. */
   readonly report: MemberReport | undefined;
 }

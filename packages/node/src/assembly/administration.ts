@@ -170,10 +170,8 @@ const RUNNERS: Runners = {
     return {};
   },
   explain: async ({ autopilot }, { key }) => autopilot.explain(key, false),
-  "renew-leases": async (active, { asker, canBePartial, leases }, deadlineMs) => {
+  "renew-leases": async (active, { asker, leases }, deadlineMs) => {
     const ids = leases.map(BigInt);
-    // A member of 0.5.0 would take an undecided lease for one that has ended.
-    if (canBePartial !== true) return { ttlsMs: await active.leases.renew(ids, deadlineMs) };
     const bound = asker && active.raft.boundFor(asker);
     return active.leases.renewEach(ids, deadlineMs, (each) => partialAnswer(active, each), bound);
   },

@@ -109,6 +109,5 @@ function newRange(from: string): { from: string; hash: Hash; pages: number; byte
 
 function describeAnswer(answer: string | CaucusError): string {
   if (typeof answer === "string") return "has other keys";
-  if (answer.code === "invalid_argument") return "runs a version that can't compare";
   return `gave no digest (${answer.message.slice(0, 200)})`;
 }

@@ -148,7 +148,7 @@ export interface SeedAdvertisement {
   /** The cluster of a member, or the one to which that has yielded. */
   readonly cluster: string | undefined;
   readonly serves: string | undefined;
-  /** See {@link advertisedSeeds}. Undefined for a node of 0.2.0, or of another program. */
+  /** See {@link advertisedSeeds}. Undefined for a node of another program. */
   readonly seeds: readonly (string | undefined)[] | undefined;
 }
 

@@ -2,7 +2,7 @@
 import { type ChitchatOptions, formatSocketAddress } from "@caucus/chitchat";
 import { isMemberAdvertised, readIdentity, SERVES_KEY } from "./advertisement.ts";
 
-/** Peers of 0.5.0 offer a dead node for 12 hours. This covers a start every 3 s for that long. */
+/** Nodes of Chitchat offer a dead node for 12 hours. This covers a start every 3 s for that long. */
 export const FORGOTTEN_NODES_MAX = 16_384;
 
 export const RETENTION_POLICY: NonNullable<ChitchatOptions["retention"]> = {

@@ -57,7 +57,7 @@ export function decideSeedCluster(view: SeedView, used: string | undefined): See
 
 /**
  * The seeds, and the seeds of those that are live and belong to no cluster, and so on. `isOpen`: none
- * of them will ever name a cluster, because there are none, because they can't say (0.2.0, other
+ * of them will ever name a cluster, because there are none, because they can't say (other
  * programs), or because they are agents that wait for each other.
  */
 function followSeeds({ others, seeds, self }: SeedView): {
@@ -100,7 +100,7 @@ export function areLinked(nodes: readonly SeedPeer[], one: string, other: string
   });
 }
 
-/** Whether it is an agent of 0.2.0 or a node of another program, which name no cluster. */
+/** Whether it is a node of another program, which names no cluster. */
 export function isMute(seed: SeedPeer | undefined): boolean {
   return seed?.isLive === true && !seed.isMember && seed.seeds === undefined;
 }

@@ -126,6 +126,10 @@ class Harness {
     const [result] = this.#machine.apply([{ entry: { kind: "command", index, term, data }, meta }]);
     return result as CommandResult;
   }
+
+  renew(leases: readonly bigint[], deadlineMs: number): Promise<readonly number[]> {
+    return this.keeper.renewEach(leases, deadlineMs, (each) => Promise.all(each));
+  }
 }
 
 function settled(): Promise<void> {
@@ -135,7 +139,7 @@ function settled(): Promise<void> {
 test("N82: a renewal is answered only after a round of heartbeats of the same term", async () => {
   const leader = new Harness(1);
   let answer: readonly number[] | undefined;
-  const renewed = leader.keeper.renew([FIRST, 7n], 1_000).then((ttls) => {
+  const renewed = leader.renew([FIRST, 7n], 1_000).then((ttls) => {
     answer = ttls;
   });
   await leader.pass(100);
@@ -146,7 +150,7 @@ test("N82: a renewal is answered only after a round of heartbeats of the same te
 
   for (const change of [{ role: "follower" }, { role: "leader", term: 3 }] as const) {
     leader.view.role = "leader";
-    const lost = leader.keeper.renew([FIRST], 1_000);
+    const lost = leader.renew([FIRST], 1_000);
     Object.assign(leader.view, change);
     const refused = assert.rejects(lost, { code: "no_leader" });
     await leader.confirm();
@@ -163,7 +167,7 @@ test("N81 N83: a new leader records what it has counted, and a renewal takes it 
   assert.ok(remainingMs >= TTL_MS - 300 && remainingMs <= TTL_MS - 150, `${remainingMs}`);
 
   let answer: readonly number[] | undefined;
-  const renewed = leader.keeper.renew([FIRST], 5_000).then((ttls) => {
+  const renewed = leader.renew([FIRST], 5_000).then((ttls) => {
     answer = ttls;
   });
   await leader.confirm();
@@ -180,7 +184,7 @@ test("N84: leases end in bounded groups, and nobody revives one whose end may be
   for (const level of [7, 8]) {
     const leader = new Harness(72, level);
     await leader.pass(TTL_MS + 500);
-    const late = leader.keeper.renew([FIRST, FIRST + 71n], 20_000);
+    const late = leader.renew([FIRST, FIRST + 71n], 20_000);
     await leader.confirm();
     const [entries, left] = [[] as number[], [] as number[]];
     while (leader.proposed.length > 0) {
@@ -236,7 +240,7 @@ test("N80: a lease whose end may be in the log is not renewed, even if the next 
   assert.equal(leader.proposed.length, 1);
   leader.proposed.pop()?.done({ kind: "overloaded", limit: "full" });
   await settled();
-  const doubtful = assert.rejects(leader.keeper.renew([FIRST], 40_000), { code: "timeout" });
+  const doubtful = assert.rejects(leader.renew([FIRST], 40_000), { code: "timeout" });
   await leader.confirm();
   await doubtful;
 });
@@ -246,13 +250,13 @@ test("N84: an end that was not appended does not count, and is proposed again", 
   await leader.pass(TTL_MS + 500);
   for (const { done } of leader.proposed.splice(0)) done({ kind: "overloaded", limit: "full" });
   await settled();
-  const renewed = leader.keeper.renew([FIRST], 20_000);
+  const renewed = leader.renew([FIRST], 20_000);
   await leader.confirm();
   assert.deepEqual(await renewed, [TTL_MS]);
   await leader.pass(TTL_MS + 500);
   for (const { done } of leader.proposed.splice(0)) done({ kind: "unknown", why: "not-committed" });
   await settled();
-  const doubtful = assert.rejects(leader.keeper.renew([FIRST], 40_000), { code: "timeout" });
+  const doubtful = assert.rejects(leader.renew([FIRST], 40_000), { code: "timeout" });
   await leader.confirm();
   await doubtful;
   await leader.pass(200);
@@ -285,13 +289,13 @@ test("K55: the first renewal of a disposable lease is answered once the log know
   for (const isRewriteFirst of [false, true]) {
     const leader = new Harness(0, 9);
     leader.apply(put);
-    const renewed = leader.keeper.renew([FIRST], 5_000);
+    const renewed = leader.renew([FIRST], 5_000);
     await leader.confirm();
     if (isRewriteFirst) leader.apply(put);
     assert.equal(await leader.commit(), 1);
     assert.deepEqual(await renewed, [isRewriteFirst ? 0 : TTL_MS]);
     leader.apply(put);
-    const again = leader.keeper.renew([FIRST], 5_000);
+    const again = leader.renew([FIRST], 5_000);
     await leader.confirm();
     assert.deepEqual(await again, await renewed);
   }
@@ -302,7 +306,7 @@ test("N86: ends wait for one long entry, during which a late renewal still count
   leader.isApplyingLongEntry = true;
   await leader.pass(2 * TTL_MS);
   assert.deepEqual(leader.proposed, []);
-  const renewed = leader.keeper.renew([FIRST], 3 * TTL_MS);
+  const renewed = leader.renew([FIRST], 3 * TTL_MS);
   await leader.confirm();
   assert.deepEqual(await renewed, [TTL_MS]);
   // That entry is done, and the next long one has begun.
@@ -325,9 +329,7 @@ test("N83 N85: a new leader renews by the entries that it has not applied yet", 
   leader.view.term++;
   const answers: unknown[] = ["waits", "waits", "waits"];
   for (const at of answers.keys())
-    void leader.keeper
-      .renew([FIRST + BigInt(at)], 5_000)
-      .then(([ttl]) => answers.splice(at, 1, ttl));
+    void leader.renew([FIRST + BigInt(at)], 5_000).then(([ttl]) => answers.splice(at, 1, ttl));
   await leader.confirm();
   await leader.pass(100);
   assert.deepEqual(answers, [TTL_MS, "waits", "waits"]);

@@ -172,19 +172,13 @@ export class LeaseKeeper {
   }
 
   /**
-   * Renews leases. Returns the time to live of each in ms; 0 if there is no such lease.
+   * Renews leases. `gather` gets a promise of the time to live of each in ms, 0 if there is no such lease,
+   * and must handle all. With `bound`, the request itself has shown that this node leads, and no member has
+   * committed more (R50).
    *
    * N82: the answer follows a round of heartbeats that began after this call, so a majority still
    * followed this leader then. Whoever leads later counts from a later moment.
    * @throws CaucusError if it is not certain that all of them are renewed; they can be renewed again
-   */
-  async renew(leases: readonly bigint[], deadlineMs: number): Promise<readonly number[]> {
-    return this.renewEach(leases, deadlineMs, (renewals) => Promise.all(renewals));
-  }
-
-  /**
-   * Like {@link renew}, but `gather` gets a promise for each lease, and must handle all. With
-   * `bound`, the request itself has shown that this node leads, and no member has committed more (R50).
    */
   async renewEach<Answer>(
     leases: readonly bigint[],

@@ -41,20 +41,18 @@ test("only the latest 32 events are kept", () => {
   assert.deepEqual([events.all.length, events.all[0]?.atMs], [32, 9]);
 });
 
-test("a release without reports answers; a silent member and a stranger at its address do not", async () => {
+test("a silent member, and a stranger at its address, have no report", async () => {
   const admin = async (address: string) => {
     if (address === "h2:1") throw new CaucusError("timeout", "no answer");
-    const code = address === "h3:1" ? "invalid_argument" : "not_found";
-    return { kind: "failed", error: { code, message: "refused" } };
+    return { kind: "failed", error: { code: "not_found", message: "refused" } };
   };
   const surveys = await surveyMembers({
     calls: { admin },
-    raft: { configuration: () => among([2, 3, 4]) },
+    raft: { configuration: () => among([2, 3]) },
     self: memberOf(1),
   } as unknown as Parameters<typeof surveyMembers>[0]);
   assert.deepEqual(surveys, [
-    { label: 2, answers: false, report: undefined },
-    { label: 3, answers: true, report: undefined },
-    { label: 4, answers: false, report: undefined },
+    { label: 2, report: undefined },
+    { label: 3, report: undefined },
   ]);
 });

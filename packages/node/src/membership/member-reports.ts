@@ -1,6 +1,5 @@
 /** What each member says about itself, for those who want to see them all at once. */
 
-import { CaucusError } from "@caucus/base";
 import { type Configuration, EMPTY_CONFIGURATION } from "@caucus/raft";
 import { askMember } from "../admin/ask-member.ts";
 import type { TrafficQuery } from "../api/load-reports.ts";
@@ -68,14 +67,12 @@ export function surveyMembers(
   const limits = { beginWithinMs: ANSWER_MS_MAX, timeoutMs: ANSWER_MS_MAX };
   const surveys = raft.configuration().members.map(async (member): Promise<MemberSurvey> => {
     const { key, label } = member;
-    if (key === self.key) return { label, answers: true, report: report(traffic) };
+    if (key === self.key) return { label, report: report(traffic) };
     try {
       const { result } = await askMember(calls, member, "report-member", { key, traffic }, limits);
-      return { label, answers: true, report: result };
-    } catch (thrown) {
-      // A release without reports refuses the method.
-      const answers = CaucusError.from(thrown).code === "invalid_argument";
-      return { label, answers, report: undefined };
+      return { label, report: result };
+    } catch {
+      return { label, report: undefined };
     }
   });
   return Promise.all(surveys);

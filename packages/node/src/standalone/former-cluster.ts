@@ -28,13 +28,6 @@ export interface FormerClusterParts {
   readonly warn: (message: string) => void;
 }
 
-interface Finding {
-  readonly cluster: ClusterId;
-  readonly address: string;
-  /** False if the member there lists no members, as those of 0.6.0 do. */
-  readonly isCertain: boolean;
-}
-
 export class FormerCluster {
   readonly #parts: FormerClusterParts;
   readonly #inquiries = new Map<string, Promise<void>>();
@@ -80,35 +73,34 @@ export class FormerCluster {
       label === self.label &&
       key !== self.key &&
       (key === expectedKey || rpcAddress === self.rpcAddress);
-    if (cluster !== promises.cluster && (members === undefined || members.some(isFormerSelf)))
-      await this.#found({ cluster, address, isCertain: members !== undefined });
+    if (cluster !== promises.cluster && members.some(isFormerSelf))
+      await this.#found(address, cluster);
     return true;
   }
 
   async #ask(
     address: string,
-  ): Promise<{ cluster: ClusterId | undefined; members: readonly Member[] | undefined }> {
+  ): Promise<{ cluster: ClusterId | undefined; members: readonly Member[] }> {
     const { calls } = this.#parts;
     const { cluster } = await calls.identify(address, CALL_TIMEOUT_MS);
     const request = { method: LIST_MEMBERS, body: "{}", beginWithinMs: CALL_TIMEOUT_MS };
     const reply = await calls.admin(address, request, CALL_TIMEOUT_MS);
-    if (reply.kind === "failed") return { cluster, members: undefined };
+    if (reply.kind === "failed") return { cluster, members: [] };
     const listed: readonly Member[] = JSON.parse(reply.result);
     // This throws for anything but a list of objects, which then counts as no answer.
     return { cluster, members: listed.map((member) => ({ ...member, key: member.key })) };
   }
 
-  async #found({ address, cluster, isCertain }: Finding): Promise<void> {
+  async #found(address: string, cluster: ClusterId): Promise<void> {
     const { isAlone, node, warn } = this.#parts;
     const { config, identity, lifecycle, promises, self } = node;
     const isNew = promises.cluster === undefined;
-    const who = isCertain ? `member ${self.label}` : "a member";
     const cause = printable(
-      `${address} belongs to cluster ${cluster}, and knows ${who} at ${self.rpcAddress} with another data directory`,
+      `${address} belongs to cluster ${cluster}, and knows member ${self.label} at ${self.rpcAddress} with another data directory`,
     );
     const repair = `call remove(${self.label}) on a member of that cluster, and start this one with ${isNew ? "" : "an empty dataDir and "}join: [${JSON.stringify(address)}]`;
     const otherwise = "If that cluster is no longer needed, stop its members";
-    if (!isAlone() || !(isNew || isCertain)) {
+    if (!isAlone()) {
       warn(
         `there may be two clusters: ${cause}. If this member has lost its disk, ${repair}. ${otherwise}`,
       );

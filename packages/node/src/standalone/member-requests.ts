@@ -147,14 +147,8 @@ export class MemberRequests<Result> {
           );
       });
       const who = `member ${leader.label}`;
-      if (reply.kind === "not-leader")
-        return `${who} no longer leads, or runs 0.5.0, which takes no writes from other members`;
+      if (reply.kind === "not-leader") return `${who} no longer leads`;
       if (reply.kind === "overloaded") return `${who} can't take it yet (${reply.limit})`;
-      if (reply.kind === "refused" && reply.reason === "not-understood" && kind === "remove") {
-        call.outcome = "not_applied";
-        call.progress = "upgrade it, or use driver.changeMembership there";
-        throw call.fail("unsupported", `${who} leads, and runs 0.6.0, which lacks remove`);
-      }
       if (reply.kind === "refused") return `${who} has not taken it (${reply.reason})`;
       if (reply.kind === "unknown") {
         const code = this.#node.clock.monotonicMs() < call.deadlineMs ? "unavailable" : "timeout";

@@ -24,7 +24,6 @@ import {
   isRegistered,
   needsNewestLevel,
   registering,
-  throwExplained,
   warnIfUnserved,
 } from "./registry-writes.ts";
 
@@ -311,8 +310,7 @@ export class OwnNode {
 
   async #write(command: RegistryCommand): Promise<void> {
     const { follower, link, logger } = this.#parts;
-    const written = link.write(command).catch((thrown) => throwExplained(command, thrown));
-    await follower.reach(await written);
+    await follower.reach(await link.write(command));
     warnIfUnserved(command, logger);
   }
 

@@ -9,7 +9,6 @@ import {
   isSame,
   mergeRegistration,
   type NodeDefinition,
-  newerContentOf,
   REGISTRATION,
   type Registration,
   type RegistryCommand,
@@ -114,7 +113,8 @@ export class RegistryWrites {
         return await this.#registerAtOnce(entry);
     } catch (thrown) {
       // The parts would leave the node without the instance that needs the level.
-      if (!isTooNew(CaucusError.from(thrown)) || needsNewestLevel(thrown)) throw thrown;
+      if (CaucusError.from(thrown).reason !== "state_level" || needsNewestLevel(thrown))
+        throw thrown;
     }
     if (external !== undefined) await this.putExternalNode({ ...external, name: node });
     if (registration !== undefined) await this.register(registration, { keepsChecks: true, node });
@@ -356,8 +356,7 @@ export class RegistryWrites {
   }
 
   async #write(command: RegistryCommand): Promise<void> {
-    const written = this.#user.write(command).catch((thrown) => throwExplained(command, thrown));
-    await this.#parts.follower.reach(await written);
+    await this.#parts.follower.reach(await this.#user.write(command));
     warnIfUnserved(command, this.#parts.logger);
   }
 }
@@ -374,19 +373,6 @@ const NOT_APPLIED = { outcome: "not_applied" } as const;
 
 function checksOf({ checks, id }: Registration): HeldCheck[] {
   return checks.map((check) => [id, check]);
-}
-
-/** The message is what an older member answers to an agent whose command it can't decode. */
-function isTooNew({ message, reason }: CaucusError): boolean {
-  return reason === "state_level" || message.includes("must be an encoded command of the registry");
-}
-
-/** An older member or leader only says that it can't decode a command. Clients get the refusal of a held level. */
-export function throwExplained(command: RegistryCommand, thrown: unknown): never {
-  const [error, newer] = [CaucusError.from(thrown), newerContentOf(command)];
-  if (newer === undefined || error.code === "conflict" || !isTooNew(error)) throw thrown;
-  const message = `${newer.what} needs state level ${newer.level}, but a member runs a version that does not know it; see caucus cluster upgrade status`;
-  throw new CaucusError("conflict", message, { ...NOT_APPLIED, reason: "state_level" });
 }
 
 /** Whether a refusal lasts until somebody changes something. */

@@ -54,7 +54,6 @@ export class FleetFeed {
   }: FleetRead): Promise<SharedPage> {
     const { access, slices } = this.#node;
     this.#feed.cluster();
-    // An older leader would mark such an agent down between two of its renewals.
     if (access.level < STATE_LEVEL.fleets)
       throw unavailable(
         `the cluster is at state level ${access.level}, and agents without gossip need ${STATE_LEVEL.fleets}; see caucus cluster upgrade status`,

@@ -4,7 +4,7 @@ import { ByteReader, ByteWriter } from "@caucus/base";
 import { FEED_PAGE, FEED_START, type FeedPage } from "@caucus/kv";
 import type { SharedPage } from "./shared-feed.ts";
 
-/** A chunk ends with the row that takes it beyond 256 KiB, or up to 50 rows later from a member of 0.7.0. */
+/** A chunk ends with the row that takes it beyond 256 KiB. */
 const UNPACKED_BYTES_MAX: number = 8 * 1_024 * 1_024;
 
 /** With lower qualities, as with DEFLATE, the rows of a registry take nearly twice the bytes. */

@@ -116,7 +116,7 @@ export class ClientCall<Request, Reply> {
         else listener.message(reply);
       },
       ended: (trailers) => {
-        // The stream needs no reset, and a node of 0.3.0 would count one against the connection.
+        // The stream needs no reset.
         this.#stream = undefined;
         this.#finish(trailers ? errorInTrailers(trailers, address) : connectionBroke(address));
       },

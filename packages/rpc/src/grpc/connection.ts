@@ -146,7 +146,7 @@ export class Connection {
   #begin(call: OpenCall): void {
     const grpc = this.#grpc;
     const usesTls = this.#socket instanceof TLSSocket;
-    const head = requestHead({ authority: authorityOf(this.#address), usesTls }, call.path);
+    const head = requestHead({ authority: this.#address, usesTls }, call.path);
     const stream = grpc?.open(head);
     this.#socket?.ref();
     if (grpc !== undefined && stream !== undefined) call.begin(grpc, stream);
@@ -169,10 +169,4 @@ export class Connection {
     const lingerMs = this.#hasConnected ? this.#context.config.handshakeTimeoutMs : 0;
     setTimeout(() => socket.destroy(), lingerMs).unref();
   }
-}
-
-/** Only proxies read it, but a node of 0.3.0 resets a call in which it has an unusual character. */
-function authorityOf(address: string): string {
-  const authority = address.replace(/%.*\]/, "]");
-  return /^[\w.:[\]-]+$/.test(authority) ? authority : "caucus.invalid";
 }

@@ -1,4 +1,4 @@
-/** Members of 0.3.0 read and write their messages with proto-loader, and with these options. */
+/** Compares our codec with proto-loader, an independent one. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";

@@ -1,7 +1,7 @@
 import { putNewest } from "@caucus/base";
 import type { Member, MemberKey } from "@caucus/raft";
 import { Reach } from "../grpc/reach.ts";
-import { PeerReleases } from "../peers/peer-releases.ts";
+import { PeerReleases } from "./peer-releases.ts";
 import type { ReceiptBook } from "./receipt-book.ts";
 
 /** Limit on remembered keys. The oldest is dropped first. */

@@ -43,10 +43,7 @@ export async function resolveRevision<Absent extends undefined = never>(
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone ?? "local time";
   const taken = `${JSON.stringify(given)} is ${timeText(atMs)} (${zone})`;
   if (atMs > nowMs) throw new ExitError("usage", `${taken}, which is in the future`);
-  const { revision, timeMs } = await source.revisionAt(atMs).catch((thrown: unknown) => {
-    if (CaucusError.from(thrown).code !== "not_found") throw thrown;
-    throw new ExitError("unsupported", "a time needs members of 0.6.0; give a revision", thrown);
-  });
+  const { revision, timeMs } = await source.revisionAt(atMs);
   // Whoever hits the very millisecond has copied the time of a revision, and may mean an earlier one.
   const first = timeMs === atMs ? await firstRevisionAfter(source, atMs - 1) : undefined;
   const shared =
@@ -62,14 +59,13 @@ async function firstRevisionAfter(source: Dates, atMs: number): Promise<number |
   return before === undefined ? (await firstDated(source))?.revision : before.revision + 1;
 }
 
-/** The first revision from `from` on that has a date. Undefined if there is none, or the member can't tell. */
+/** The first revision from `from` on that has a date. Undefined if there is none. */
 function firstDated(source: Dates, from = 1): Promise<DatedRevision | undefined> {
   return source.revisionAt({ from }).catch(unlessUndated);
 }
 
-/** Members before 0.7.0 refuse the question. */
 function unlessUndated(thrown: unknown): undefined {
-  if (/^(compacted|invalid_argument|not_found)$/.test(CaucusError.from(thrown).code)) return;
+  if (CaucusError.from(thrown).code === "compacted") return;
   throw thrown;
 }
 

@@ -70,7 +70,7 @@ function policyText(
   return [
     `automatic membership: ${automatic ? "on" : "off"}`,
     `left alone: ${paused.length === 0 ? "no nodes" : paused.join(", ")}`,
-    ...(handOver === undefined ? [] : [`hand-over of a slow leader: ${handOver ? "on" : "off"}`]),
+    `hand-over of a slow leader: ${handOver ? "on" : "off"}`,
     "last decisions of the leader:",
     ...(lines.length === 0 ? ["  none"] : lines),
     "",

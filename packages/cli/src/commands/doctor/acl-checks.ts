@@ -29,7 +29,7 @@ export async function judgeAcls(
     ),
   );
   const lists = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
-  // The cluster has no ACLs, is of 0.5.0, or does not show them to this user.
+  // The cluster has no ACLs, or does not show them to this user.
   if (lists.length === 0) return [];
   const texts = new Set(
     lists.flat().map(({ ID, Name, Problem, Type }) => `the ${Type} ${Name ?? ID}: ${Problem}`),

@@ -30,7 +30,6 @@ export async function judgeAgents(flags: ClientFlags): Promise<readonly Finding[
   return findingsOf({ agents: verdicts.flat(), clients: clients.flat() });
 }
 
-/** An agent of 0.7.0 passes the question on, and gets the clients of a member. */
 async function clientsOf(flags: ClientFlags, endpoint: string): Promise<Verdict[]> {
   const access = { ...accessOptions(flags), timeoutMs: flags.timeoutMs };
   const { clients, of_agent: isOfAgent } = await refusalsAt(endpoint, access);

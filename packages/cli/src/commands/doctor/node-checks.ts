@@ -71,8 +71,7 @@ export function checkConsulFiles({ readiness }: SurveyedNode): Verdict[] {
 /** A leader stays ready with this warning, since no other node would serve better. */
 const READ_STALL = "the leader can't confirm reads";
 
-/** A member of 0.5.0 gives the bare reason. */
-const HAS_EXPIRED = /^(credential|jwt)_expired$| has expired(:|$)/;
+const HAS_EXPIRED = / has expired(:|$)/;
 
 export function checkHealth({ metrics, readiness, view, whyNoMetrics }: SurveyedNode): Verdict[] {
   const advice = `see "caucus cluster explain", the node's log and docs/operating/troubleshooting.md`;

@@ -26,9 +26,8 @@ export interface SurveyedNode {
   /** Empty if they could not be read. */
   readonly metrics: Scrape;
   readonly whyNoMetrics: string | undefined;
-  /** Undefined if they could not be read, as from a member of 0.4.0. */
+  /** Undefined if they could not be read. */
   readonly refusedClients?: Refusals["clients"] | undefined;
-  /** Undefined for a member of 0.5.0 too. */
   readonly expiring?: Refusals["expiring"] | undefined;
   /** The metrics were taken between these two times of this machine's clock. */
   readonly askedMs: number;

@@ -38,9 +38,7 @@ export async function* deleteInPieces(
       last = entries.at(-1);
       limit = Math.min(PIECE_KEYS_MAX, Math.ceil(limit * PIECE_GROWTH));
     } catch (thrown) {
-      const { code } = CaucusError.from(thrown);
-      // A member of 0.5.0 passes the leader's refusal on as that of a quota.
-      if ((code !== "disk_full" && code !== "quota_exceeded") || entries.length <= 1) throw thrown;
+      if (CaucusError.from(thrown).code !== "disk_full" || entries.length <= 1) throw thrown;
       limit = Math.floor(entries.length / 2);
     }
   }

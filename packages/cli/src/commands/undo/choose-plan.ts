@@ -183,7 +183,7 @@ async function draft(
   return RevertPlan.draft(path, head, steps()).finally(() => bar.end());
 }
 
-/** 0.6.0 resumes a plan if this text is the same. */
+/** A saved plan resumes only if this text is the same, so its form must not change. */
 function requestOf({ backup, oneByOne, onlyMissing, to }: PlanFlags): string {
   const given = { "--backup": backup === "-" ? backup : backup && resolve(backup), "--to": to };
   return Object.entries(given)

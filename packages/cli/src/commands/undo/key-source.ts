@@ -29,7 +29,7 @@ export function clusterSource(client: Client): KeySource {
     revisionAt: client.revisionAt,
     // A token may have the permission for one key, but not for the prefix of that name.
     latest: async ({ isExact, prefix }) =>
-      (await (isExact ? client.retention() : client.list(prefix, { limit: 1 }))).revision ?? 0,
+      (await (isExact ? client.retention() : client.list(prefix, { limit: 1 }))).revision,
     async *pages({ isExact, prefix }, revision) {
       if (isExact) {
         const found = await client.get(prefix, { revision });
@@ -41,12 +41,7 @@ export function clusterSource(client: Client): KeySource {
       let last: ListEntry | undefined;
       do {
         const from = { after: last?.key, afterEncoding: last?.keyEncoding };
-        // A member of 0.1.0 names no revision, and takes none.
-        const page = await client.list(prefix, {
-          ...from,
-          revision: revision || undefined,
-          limit: PAGE_KEYS,
-        });
+        const page = await client.list(prefix, { ...from, revision, limit: PAGE_KEYS });
         yield page.entries;
         last = page.more ? page.entries.at(-1) : undefined;
       } while (last !== undefined);

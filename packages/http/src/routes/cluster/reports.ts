@@ -22,8 +22,8 @@ export function registerReportRoute(app: TypedApp, member: ClusterAdministration
 }
 
 async function reportsOf(member: ClusterAdministration): Promise<ReportsBody> {
-  const members = (await member.survey()).map(({ answers, label: id, report }) => {
-    if (report === undefined) return { id, answers, report: null };
+  const members = (await member.survey()).map(({ label: id, report }) => {
+    if (report === undefined) return { id, answers: false, report: null };
     const { commits, disk, reads, revision, syncs, warnings } = report;
     const body = {
       applied_index: report.appliedIndex,
@@ -40,7 +40,7 @@ async function reportsOf(member: ClusterAdministration): Promise<ReportsBody> {
           : { state: disk.state, size_bytes: disk.sizeBytes, free_bytes: disk.freeBytes },
       events: report.events.map(({ atMs, text }) => ({ at_ms: atMs, text })),
     };
-    return { id, answers, report: body };
+    return { id, answers: true, report: body };
   });
   return { members };
 }

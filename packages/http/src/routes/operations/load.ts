@@ -48,10 +48,7 @@ export function registerLoadRoutes(app: TypedApp, { anybody, service }: Server):
       is_filtered: readable.length < prefixes.length,
       missing: surveys
         .filter(({ report }) => report?.traffic === undefined)
-        .map(
-          ({ answers, label }) =>
-            ({ id: label, reason: answers ? "older release" : "no answer" }) as const,
-        ),
+        .map(({ label }) => ({ id: label, reason: "no answer" }) as const),
     };
   });
   app.get("/api/usage", { ...ON_KEY, schema: usageSchema }, async ({ caller, context, query }) => {

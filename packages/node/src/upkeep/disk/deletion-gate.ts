@@ -62,7 +62,7 @@ export class DeletionGate {
     for (let isDone = false; !isDone; )
       ({ isDone } = await slices.call("long", () => takeSteps(steps, SLICE_WORK_BYTES)));
     if (meter.isExceeded) {
-      // Only a result can carry the number of keys to a member of an older version.
+      // Only a result can carry the number of keys to another member.
       const { appliedIndex: index, term } = raft.driver.view();
       return { kind: "applied", index, term, result: meter.refusal };
     }

@@ -121,7 +121,6 @@ export class DiskKeeper {
     }
     this.#isReporting = true;
     this.#wasPlentiful = isPlentiful;
-    // A leader of an older version does not know the call.
     this.#orders = await askMember(calls, route.leader, "report-disk", report, REPORT_LIMITS).then(
       ({ result }) => result,
       () => NO_ORDERS,

@@ -136,7 +136,6 @@ export class HistoryComparison {
 
   async #exchange(): Promise<void> {
     const { raft, state } = this.#parts;
-    // Before all members know this level, they have no history, and may run an older build.
     if (readCounters(state).level < STATE_LEVEL.history) return;
     const route = raft.route();
     if (route.kind === "self") this.#beginIfDue();
