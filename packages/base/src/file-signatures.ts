@@ -11,7 +11,7 @@ const OURS =
 
 const IMPORTED = "which caucus import FILE reads, without --data-dir";
 
-/** Says what the input is and what to do about it, if it is one of their binary formats. */
+/** Says what the input is and what to do about it, if it is one of their binary formats, or text with markup. */
 export function otherThanText(head: Uint8Array): string | undefined {
   const text = latin1Of(head);
   // What `consul snapshot save` gets from Caucus is not compressed within its gzip.
@@ -19,6 +19,9 @@ export function otherThanText(head: Uint8Array): string | undefined {
   if (text.startsWith("\x1f\x8b"))
     return `it is compressed with gzip; unpack it first. If it is a snapshot of Consul, ${OF_CONSUL}`;
   if (text.startsWith("meta.json\0")) return `it is a snapshot of Consul; ${OF_CONSUL}`;
+  // Any line can be a password, so no parser would notice these.
+  if (/^(\{\\rtf|%PDF-|```)/.test(asciiOf(head)))
+    return "it is rich text (RTF), a PDF or a block of Markdown; save only its content, as plain text";
   return isOfBolt(head)
     ? "it is a database or snapshot of etcd; caucus import FILE --data-dir DIR makes a new cluster of it"
     : undefined;
@@ -38,9 +41,8 @@ const TEXTS: readonly (readonly [RegExp, string])[] = [
 
 /** The same for all their formats, once the reader of a binary one has seen that the input is not its own. */
 export function otherThanBinary(head: Uint8Array): string | undefined {
-  // Without its mark and its zeros, ASCII is the same in every encoding.
-  const text = latin1Of(head).replaceAll(/^[\xbb-\xff\s]+|\0/g, "");
-  return otherThanText(head) ?? TEXTS.find(([pattern]) => pattern.test(text.trimStart()))?.[1];
+  const text = asciiOf(head);
+  return otherThanText(head) ?? TEXTS.find(([pattern]) => pattern.test(text))?.[1];
 }
 
 /** The same for the reader of audit logs. Their first line may be torn or altered, which is that reader's to report. */
@@ -52,6 +54,13 @@ export function otherThanAuditLog(head: Uint8Array): string | undefined {
 /** Whether the bytes begin a database of bbolt, as a snapshot of etcd does. */
 export function isOfBolt(head: Uint8Array): boolean {
   return latin1Of(head).startsWith("\xed\xda\x0c\xed", 16);
+}
+
+/** Without its mark and its zeros, ASCII is the same in every encoding. */
+function asciiOf(head: Uint8Array): string {
+  return latin1Of(head)
+    .replaceAll(/^[\xbb-\xff\s]+|\0/g, "")
+    .trimStart();
 }
 
 function latin1Of(head: Uint8Array): string {

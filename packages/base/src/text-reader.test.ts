@@ -72,11 +72,15 @@ test("what is no such text is refused", async () => {
     [hex("0000006100000062"), /UTF-32/],
     [utf16("id = 1"), /UTF-16 without a byte order mark/],
     [utf16("id = 1").swap16(), /UTF-16 without a byte order mark/],
+    // Each is one short line, which would pass for a password.
+    ...["{\\rtf1\\ansi hunter2}", "%PDF-1.4", "```hunter2```"].flatMap((text) =>
+      FORMS.map((form) => [form(text), /save only its content, as plain text/] as const),
+    ),
   ] as const) {
     assert.throws(() => decodeText(bytes), message);
     await assert.rejects(streamed(bytes, 1), message);
   }
-  for (const text of ["000=1", "0.0.0.0", "PK=1", "BZh=1"]) {
+  for (const text of ["000=1", "0.0.0.0", "PK=1", "BZh=1", "{a}", "%YAML 1.2", "`a`"]) {
     assert.equal(decodeText(Buffer.from(text)), text);
   }
 });
