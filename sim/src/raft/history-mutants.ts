@@ -193,8 +193,8 @@ const WATCHES: readonly Mutant[] = [
     ),
     node(
       "watch/tail-reader",
-      "import { readCounters,",
-      "import { readAppliedPosition, readCounters,",
+      "readCounters, readEvents,",
+      "readAppliedPosition, readCounters, readEvents,",
     ),
   ),
   mutant(
