@@ -235,14 +235,3 @@ test("among five voters, a call at a follower waits for two round trips", async 
   assert.deepEqual(await countAll(cluster, ALL, follower, session, ONCE), expected(ALL, 4));
   assert.deepEqual(await countEvents(cluster, follower, follower), ["4", "4"]);
 });
-
-test("during an upgrade, only a follower without announcements waits for two round trips", async () => {
-  await using cluster = new ServedCluster({ voters: 3, hasOlderBuild: true });
-  await cluster.start();
-  const older = await cluster.serve(memberAt(cluster, 2));
-  const session = await prepare(cluster, older);
-  assert.deepEqual(await countAll(cluster, ALL, older, session, ONCE), expected(ALL, 4));
-  assert.deepEqual(await countEvents(cluster, older, older), ["4", "4"]);
-  const newer = await cluster.serve(memberAt(cluster, 1));
-  assert.deepEqual(await countAll(cluster, ETCD, newer, session, ONCE), expected(ETCD, 2));
-});

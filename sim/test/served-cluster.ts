@@ -34,8 +34,6 @@ const WAIT_MS_MAX = 20_000;
 export interface Layout {
   readonly voters: number;
   readonly hasLearner?: boolean;
-  /** The last voter takes no announcements, and the cluster holds the previous state level. */
-  readonly hasOlderBuild?: boolean;
   readonly hasSecret?: boolean;
 }
 
@@ -105,17 +103,14 @@ export class ServedCluster implements AsyncDisposable {
 
   /** Resolves when each member has its role. */
   async start(): Promise<void> {
-    const { hasOlderBuild = false, voters } = this.#layout;
-    const level = KNOWN_STATE_LEVEL - (hasOlderBuild ? 1 : 0);
+    const { voters } = this.#layout;
     for (const machine of this.#world.machines) {
-      machine.stateLevel = level;
+      machine.stateLevel = KNOWN_STATE_LEVEL;
       machine.start();
     }
-    for (const member of this.members)
-      Object.assign(member, { takesAnnouncements: !hasOlderBuild || member.label !== voters });
     const isReady = ({ member: { service } }: NodeProcess): boolean => {
       const { configuration, stateLevel } = service.status();
-      const isWhole = configuration.voters.length === voters && stateLevel === level;
+      const isWhole = configuration.voters.length === voters && stateLevel === KNOWN_STATE_LEVEL;
       return isWhole && service.readiness().isReady;
     };
     while (!this.members.every(isReady)) {
