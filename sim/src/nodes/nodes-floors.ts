@@ -123,7 +123,7 @@ export const NODES_FLOORS = {
   "token accepted": 220,
   "token revoked": 80,
   "token refused": 280,
-  "intruder refused": 20,
+  "intruder refused": 50,
   "ACL record changed": 25,
   "ACL record deleted": 10,
   "ACL token accepted": 70,

@@ -172,7 +172,10 @@ export function drawNodesOptions(seed: number): NodesSwarmOptions {
     },
     // Transfers of leadership must leave each leader enough time: it needs two election timeouts to
     // see which nodes answer.
-    faults: drawFaults(dice, founding, 1_000 + 4 * electionTimeoutMs),
+    faults: {
+      ...drawFaults(dice, founding, 1_000 + 4 * electionTimeoutMs),
+      ...drawBusyOperator(new Dice(seed, "busy operator"), founding),
+    },
     oldBuilds: new Dice(seed, "builds").pick([0, 0.3, 0.6, 1]),
     clients: dice.between(1, 3),
     clientPauseMs: dice.pick([200, 1_000]),
@@ -265,4 +268,9 @@ function drawFaults(dice: Dice, founding: Founding, transferMs: number): NodesFa
     buildMs: often(0.5, 2_000, 10_000),
     wallClockMs: often(0.5, 2_000, 10_000),
   };
+}
+
+/** Most requests of an operator meet no leader or change nothing, so some runs have many of them. */
+function drawBusyOperator(dice: Dice, founding: Founding): Partial<NodesFaultIntervals> {
+  return founding !== "forked" && dice.chance(0.3) ? { operatorMs: dice.uniform(150, 450) } : {};
 }

@@ -16,6 +16,8 @@ import { TokenLife } from "./token-life.ts";
 const PAUSE_MS = 1_500;
 /** Consul's tokens take events from the nemesis, so only this share of the secured runs has them. */
 const CONSUL_RUNS_RATE = 0.5;
+/** An intruder gets as far as the log only at a leader, so in some runs it tries many times. */
+const INTRUSIONS_PER_TOKEN = [1, 8] as const;
 const INTRUSION = { kind: "put", key: encodeUtf8("intruder"), value: encodeUtf8("") } as const;
 
 /**
@@ -26,6 +28,7 @@ export class TokenHolders {
   readonly #world: NodesCluster;
   readonly #dice: Dice;
   readonly #hasConsulTokens: boolean;
+  readonly #intrusions: number;
   #tokens = 0;
   #isOver = false;
 
@@ -33,6 +36,7 @@ export class TokenHolders {
     this.#world = world;
     this.#dice = dice;
     this.#hasConsulTokens = new Dice(world.options.seed, "consul tokens").chance(CONSUL_RUNS_RATE);
+    this.#intrusions = new Dice(world.options.seed, "intruder").pick(INTRUSIONS_PER_TOKEN);
   }
 
   run(): void {
@@ -42,7 +46,8 @@ export class TokenHolders {
       const members = this.#members();
       if (members.length > 0) {
         void this.#live(this.#dice.pick(members));
-        this.#intrude(this.#dice.pick(members));
+        for (let count = 0; count < this.#intrusions; count++)
+          this.#intrude(this.#dice.pick(members));
       }
       this.run();
     });

@@ -176,7 +176,7 @@ function drawNetwork(dice: Dice, electionTimeoutMs: number): NetworkOptions {
 }
 
 /**
- * Fault intervals are proportional to the election timeout: a run lasts about fifty election
+ * Fault intervals are proportional to the election timeout: a run lasts about forty election
  * timeouts.
  */
 function drawFaults(dice: Dice, electionTimeoutMs: number): RaftFaultIntervals {
@@ -194,7 +194,7 @@ function drawFaults(dice: Dice, electionTimeoutMs: number): RaftFaultIntervals {
     hangingDiskMs: often(0.4, 3, 15),
     forgetMs: often(0.3, 5, 15),
     wipeMs: often(0.3, 5, 15),
-    membershipMs: often(0.7, 0.5, 6),
+    membershipMs: often(0.7, 0.2, 2),
     transferMs: often(0.4, 1, 8),
     compactionMs: often(0.5, 0.3, 6),
     fullDiskMs: often(0.3, 3, 15),
