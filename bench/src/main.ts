@@ -4,7 +4,6 @@
  */
 
 import { benchCounts } from "./counts/counts-bench.ts";
-import { benchCrowded } from "./crowds/crowded-bench.ts";
 import { benchBystander } from "./deletes/bystander-bench.ts";
 import { benchDeletes } from "./deletes/deletes-bench.ts";
 import { benchFailover, printFailovers } from "./failover/failover-bench.ts";
@@ -17,9 +16,7 @@ import { benchLarge } from "./large-store/large-bench.ts";
 import { benchLeave } from "./large-store/leave-bench.ts";
 import { benchMove } from "./large-store/move-bench.ts";
 import { benchHeavy } from "./lists/heavy-bench.ts";
-import { benchLists } from "./lists/lists-bench.ts";
 import { benchChurn } from "./old-store/churn-bench.ts";
-import { benchOld } from "./old-store/old-bench.ts";
 import { benchCommit, benchProduct } from "./product/product-bench.ts";
 import { printMedians } from "./product/runs.ts";
 import { benchFleet } from "./registry/fleet-bench.ts";
@@ -30,6 +27,7 @@ import { benchRoundTrips } from "./round-trips/round-trips-bench.ts";
 import { benchSlow } from "./slow/slow-bench.ts";
 import { benchFootprint } from "./small-cluster/footprint-bench.ts";
 import { benchRest } from "./small-cluster/rest-bench.ts";
+import { benchWide } from "./wide/wide-bench.ts";
 
 /** Benchmarks that take their own arguments. */
 const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unknown>>> = {
@@ -39,7 +37,6 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   move: benchMove,
   compare: benchCommit,
   counts: benchCounts,
-  crowded: benchCrowded,
   fleet: benchFleet,
   footprint: benchFootprint,
   heavy: benchHeavy,
@@ -47,15 +44,14 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   large: benchLarge,
   leave: benchLeave,
   limping: benchLimping,
-  lists: benchLists,
   medians: printMedians,
-  old: benchOld,
   record: recordResults,
   registry: benchRegistry,
   "registry-scale": benchRegistryScale,
   rest: benchRest,
   "round-trips": benchRoundTrips,
   slow: benchSlow,
+  wide: benchWide,
 };
 
 /** Benchmarks without arguments, of which one call can name several. */

@@ -7,7 +7,7 @@ export type Suite = "short" | "e2e" | "programs" | "proof" | "long";
 
 /** Tests in these folders start processes, nodes, servers or storage engines. */
 const E2E_FOLDERS =
-  /^(e2e|compat|deploy|tools\/test|packages\/(cli|node|http|etcd|storage|rpc|registry)\/test)\//;
+  /^(e2e|compat|deploy|(bench|tools)\/test|packages\/(cli|node|http|etcd|storage|rpc|registry)\/test)\//;
 
 /** So that `npm test` still meets each API, each engine and a real cluster, these stay in it. */
 const QUICK_FILES = [

@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import { count, latestRevision, put, remove } from "../etcd-client/checked-calls.ts";
 import { KvClient } from "../etcd-client/kv-client.ts";
-import { grouped, portOf } from "../lists/lists-bench.ts";
 import { quiet } from "../product/rounds.ts";
+import { grouped } from "../report/print-table.ts";
 import type { Comparison } from "../runs/fresh-runs.ts";
 import { compareSized, SIZED_RUN_OPTIONS, type SizedRun } from "../runs/sized-runs.ts";
 import { diskMegabytes, peakMegabytes, writtenMegabytes } from "../systems/process-usage.ts";
 import type { System } from "../systems/system.ts";
+import { portOf } from "../systems/system.ts";
 import { backUp, caughtUp, HALVES, LargeStore } from "./large-store.ts";
 
 const OWN_ROWS = ["fill", "restart", "save", "delete"] as const;

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { startCaucus } from "@caucus/cli/testing";
-import { grouped, portOf } from "../lists/lists-bench.ts";
 import { readCount } from "../product/product-options.ts";
 import { quiet } from "../product/rounds.ts";
-import { printTable } from "../report/print-table.ts";
+import { grouped, printTable } from "../report/print-table.ts";
 import { startCaucus as startSystem } from "../systems/caucus-system.ts";
+import { portOf } from "../systems/system.ts";
 import { LargeStore } from "./large-store.ts";
 
 const MEGABYTES_MAX = 500;

@@ -9,11 +9,11 @@ import { eventually, freePorts } from "@caucus/base/testing";
 import { runCommand, startCaucus } from "@caucus/cli/testing";
 import { checkPairs, list, numbered, type Pair, put } from "../etcd-client/checked-calls.ts";
 import { KvClient } from "../etcd-client/kv-client.ts";
-import { grouped, portOf } from "../lists/lists-bench.ts";
 import { readCount } from "../product/product-options.ts";
-import { printTable } from "../report/print-table.ts";
+import { grouped, printTable } from "../report/print-table.ts";
 import { startEtcdSystem } from "../systems/etcd-system.ts";
 import { peakMegabytes } from "../systems/process-usage.ts";
+import { portOf } from "../systems/system.ts";
 import { LargeStore, VALUE_BYTES } from "./large-store.ts";
 
 const WRITES_PER_SECOND = 200;

@@ -19,7 +19,7 @@ import {
 } from "../runs/fresh-runs.ts";
 import { peakMegabytes } from "../systems/process-usage.ts";
 import type { System } from "../systems/system.ts";
-import { portOf } from "./lists-bench.ts";
+import { portOf } from "../systems/system.ts";
 import { Pods, StoredPods } from "./pods.ts";
 
 const KEYS = 100_000;

@@ -8,7 +8,6 @@ import { availableParallelism, cpus } from "node:os";
 import { etcdVersion } from "@caucus/base/testing";
 import { type CountsTable, countBuild, printCounts } from "../counts/counts-bench.ts";
 import { benchHeavy } from "../lists/heavy-bench.ts";
-import { benchLists, FIRST_ROWS } from "../lists/lists-bench.ts";
 import { benchRest } from "../small-cluster/rest-bench.ts";
 import { ownName, startCaucus } from "../systems/caucus-system.ts";
 import { startEtcdSystem } from "../systems/etcd-system.ts";
@@ -24,7 +23,6 @@ export async function benchProduct(args: readonly string[]): Promise<void> {
   const options = readProductOptions(args.filter((word) => word !== "--hot"));
   if (options.builds.length > 0) throw new Error(`unexpected argument ${options.builds[0]}`);
   if (options.hasAllRows && !args.includes("--hot")) {
-    await benchLists(["--rows", FIRST_ROWS.join()]);
     await benchHeavy([]);
     await benchRest([]);
   }

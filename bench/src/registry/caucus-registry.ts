@@ -8,7 +8,7 @@ const QUIET = ["--log-level", "warn"];
 
 export async function startCaucusRegistry(): Promise<RegistrySystem> {
   const cluster = await RegistryCluster.start({ size: 3, flags: QUIET });
-  const { agents, members } = cluster;
+  const { members } = cluster;
   const stop = (): Promise<void> => cluster[Symbol.asyncDispose]();
   const add = async (name: string): Promise<RegistryAgent> => {
     const [dnsPort = 0] = await freePorts(1);
@@ -19,8 +19,6 @@ export async function startCaucusRegistry(): Promise<RegistrySystem> {
     await Promise.all(members.nodes.map(completeReserve));
     return {
       ...{ name: "Caucus", owner: await add("a1"), asked: await add("a2"), stop },
-      leader: async () => ({ httpPort: targetOf(await members.leader()).port }),
-      pids: () => [...members.running, ...agents].map(({ pid }) => pid),
       async leaveServers(count) {
         const first =
           members.running.length === members.nodes.length ? [await members.leader()] : [];

@@ -9,7 +9,6 @@ import type { CaucusProcess } from "@caucus/cli/testing";
 import { type ConsulSettings, launchConsul } from "@caucus/e2e/testing";
 import { call, HOST, type RegistryAgent, type RegistrySystem } from "./registry-system.ts";
 
-const NAMES = ["s1", "s2", "s3", "a1", "a2"];
 const SERVERS = 3;
 
 interface Ports {
@@ -19,7 +18,7 @@ interface Ports {
   readonly server: number;
 }
 
-class ConsulProcess implements RegistryAgent {
+export class ConsulProcess implements RegistryAgent {
   readonly httpPort: number;
   readonly dnsPort: number;
   readonly raftAddress: string;
@@ -57,55 +56,81 @@ class ConsulProcess implements RegistryAgent {
   }
 }
 
-export async function startConsulRegistry(program: string): Promise<RegistrySystem> {
-  const [version = "Consul"] = execFileSync(program, ["version"], { encoding: "utf8" }).split("\n");
+export interface ConsulCluster {
+  /** The servers come first. */
+  readonly processes: readonly ConsulProcess[];
+  leader(): Promise<ConsulProcess>;
+  stop(): Promise<void>;
+}
+
+export function consulName(): string {
+  const [version = "Consul"] = execFileSync("consul", ["version"], { encoding: "utf8" }).split(
+    "\n",
+  );
+  return version.replace(" v", " ");
+}
+
+export async function startConsul(
+  servers: number,
+  agents: number,
+  furtherSettings: (at: number) => ConsulSettings = () => ({}),
+): Promise<ConsulCluster> {
   const directory = await mkdtemp(join(tmpdir(), "caucus-bench-"));
-  const free = await freePorts(4 * NAMES.length);
-  const ports = NAMES.map((_, at): Ports => {
+  const free = await freePorts(4 * (servers + agents));
+  const ports = Array.from({ length: servers + agents }, (_, at): Ports => {
     const [http = 0, dns = 0, serf_lan = 0, server = 0] = free.slice(4 * at);
     return { http, dns, serf_lan, server };
   });
-  const all = ports.map((own, at) => {
-    const file = join(directory, `${NAMES[at]}.json`);
-    return new ConsulProcess(file, configuration(directory, ports, at), own);
+  const processes = ports.map((own, at) => {
+    const further = furtherSettings(at);
+    const settings = { ...configuration(directory, ports, servers, at), ...further };
+    const file = join(directory, `n${at}.json`);
+    return new ConsulProcess(file, { ...settings, ports: { ...own, ...further.ports } }, own);
   });
-  const [owner, asked] = all.slice(SERVERS) as [ConsulProcess, ConsulProcess];
   const stop = async (): Promise<void> => {
-    await Promise.all(all.map((each) => each.kill("SIGKILL")));
+    await Promise.all(processes.map((each) => each.kill("SIGKILL")));
     await rm(directory, { recursive: true, force: true });
   };
   try {
-    await Promise.all(all.map((each) => each.start()));
+    await Promise.all(processes.map((each) => each.start()));
   } catch (error) {
     await stop();
     throw error;
   }
+  const leader = async (): Promise<ConsulProcess> => {
+    const address = await processes.at(-1)?.leader();
+    return processes.find(({ raftAddress }) => raftAddress === address) ?? assert.fail("no leader");
+  };
+  return { processes, leader, stop };
+}
+
+export async function startConsulRegistry(): Promise<RegistrySystem> {
+  const { processes, leader, stop } = await startConsul(SERVERS, 2);
+  const [owner, asked] = processes.slice(SERVERS) as [ConsulProcess, ConsulProcess];
   return {
-    ...{ name: version.replace(" v", " "), owner, asked, stop },
-    async leader() {
-      const address = await asked.leader();
-      return all.find(({ raftAddress }) => raftAddress === address) ?? assert.fail("no leader");
-    },
-    pids: () => all.flatMap(({ pid }) => pid ?? []),
+    ...{ name: consulName(), owner, asked, stop },
     async leaveServers(count) {
-      const running = all.slice(0, SERVERS).filter(({ pid }) => pid !== undefined);
-      const leader = running.length === SERVERS ? await asked.leader() : undefined;
-      const first = running.filter(({ raftAddress }) => raftAddress === leader);
+      const running = processes.slice(0, SERVERS).filter(({ pid }) => pid !== undefined);
+      const first = running.length === SERVERS ? [await leader()] : [];
       const victims = [...new Set([...first, ...running])].slice(0, running.length - count);
       await Promise.all(victims.map((each) => each.kill("SIGKILL")));
     },
   };
 }
 
-function configuration(directory: string, ports: readonly Ports[], at: number): ConsulSettings {
-  const others = ports.slice(0, SERVERS).filter((each) => each !== ports[at]);
+function configuration(
+  directory: string,
+  ports: readonly Ports[],
+  servers: number,
+  at: number,
+): ConsulSettings {
+  const others = ports.slice(0, servers).filter((each) => each !== ports[at]);
   return {
-    node_name: NAMES[at],
-    data_dir: join(directory, `${NAMES[at]}`),
-    ...(at < SERVERS && { server: true, bootstrap_expect: SERVERS }),
+    node_name: `n${at}`,
+    data_dir: join(directory, `n${at}`),
+    ...(at < servers && { server: true, bootstrap_expect: servers }),
     bind_addr: HOST,
     client_addr: HOST,
-    ports: { ...ports[at] },
     retry_join: others.map(({ serf_lan }) => `${HOST}:${serf_lan}`),
     retry_interval: "1s",
     log_level: "err",

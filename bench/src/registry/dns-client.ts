@@ -1,14 +1,12 @@
-/** Asks DNS over UDP, once or as fast as it answers. It reads no more of an answer than it must. */
+/** Asks DNS over UDP. It reads no more of an answer than it must. */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
 import { HOST } from "./registry-system.ts";
 
 const TYPES = { A: 1, SRV: 33 } as const;
 const CODES = ["NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"];
-const IN_FLIGHT = 32;
 
-export type RecordType = keyof typeof TYPES;
+type RecordType = keyof typeof TYPES;
 
 export interface DnsAnswer {
   /** Or `silence`. */
@@ -18,7 +16,7 @@ export interface DnsAnswer {
   gives(address: string): boolean;
 }
 
-function queryFor(service: string, type: RecordType): Buffer {
+export function queryFor(service: string, type: RecordType): Buffer {
   const labels = [service, "service", "consul", ""].flatMap((label) => [
     ...[label.length, ...Buffer.from(label)],
   ]);
@@ -48,29 +46,4 @@ export async function askDns(port: number, service: string, limitMs: number): Pr
   } finally {
     socket.close();
   }
-}
-
-/** Resolves with the number of answers. Rejects if one has not so many records, or a query gets none. */
-export async function runDnsLoad(
-  port: number,
-  asked: { readonly service: string; readonly type: RecordType; readonly records: number },
-  durationMs: number,
-): Promise<number> {
-  const socket = await connectTo(port);
-  const query = queryFor(asked.service, asked.type);
-  let [answers, wrong, waiting, isOver] = [0, 0, IN_FLIGHT, false];
-  socket.on("message", (bytes) => {
-    if (bytes.readUInt16BE(6) === asked.records) answers++;
-    else wrong++;
-    if (isOver) waiting--;
-    else socket.send(query);
-  });
-  for (let sent = 0; sent < IN_FLIGHT; sent++) socket.send(query);
-  await sleep(durationMs);
-  isOver = true;
-  for (let waits = 0; waiting > 0 && waits < 2_000; waits++) await sleep(1);
-  socket.close();
-  if (wrong + waiting > 0)
-    throw new Error(`DNS gave ${wrong} wrong answers, and left out ${waiting}`);
-  return answers;
 }

@@ -17,9 +17,6 @@ export interface RegistrySystem {
   /** Instances change on the one, and the other is asked. */
   readonly owner: RegistryAgent;
   readonly asked: RegistryAgent;
-  leader(): Promise<Pick<RegistryAgent, "httpPort">>;
-  /** Of the servers and the agents. */
-  pids(): readonly number[];
   /** Kills servers, the leader first, until so many are left. */
   leaveServers(count: number): Promise<void>;
   stop(): Promise<void>;

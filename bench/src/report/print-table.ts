@@ -7,3 +7,7 @@ export function printTable(
   console.log(`|${header.map(() => "---|").join("")}`);
   for (const row of rows) console.log(`| ${row.join(" | ")} |`);
 }
+
+export function grouped(number: number): string {
+  return number.toLocaleString("en");
+}

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { freePorts } from "@caucus/base/testing";
 import {
   ask,
+  CAUCUS_BIN,
   type NodeProcess,
   ProcessCluster,
   type ProcessClusterOptions,
@@ -15,8 +16,6 @@ import { batchWrite } from "../load/write-keys.ts";
 import { startDistance } from "./distance.ts";
 import type { Requests, System } from "./system.ts";
 import { commandMs } from "./timed-command.ts";
-
-const PROGRAM = "packages/cli/bin/caucus.js";
 
 const CAUCUS_REQUESTS: Requests = {
   write: (key, value) => ({
@@ -29,6 +28,11 @@ const CAUCUS_REQUESTS: Requests = {
   linearizableRead: (key) => ({ method: "GET", path: `/api/consistent_read/${key}` }),
   localRead: (key) => ({ method: "GET", path: `/api/read/${key}` }),
 };
+
+/** The `caucus` command of a built checkout. Default: this one. */
+export function programIn(checkout?: string): string {
+  return checkout === undefined ? CAUCUS_BIN : join(checkout, "packages/cli/bin/caucus.js");
+}
 
 export function ownName(): string {
   const manifest = new URL("../../../package.json", import.meta.url);
@@ -43,10 +47,7 @@ export async function startCaucus(
   size = 3,
   flags: readonly string[] = [],
 ): Promise<System> {
-  const build =
-    checkout === undefined
-      ? { nodeOptions, size, flags }
-      : { nodeOptions, size, flags, program: join(checkout, PROGRAM) };
+  const build = { nodeOptions, size, flags, program: programIn(checkout) };
   const hasEtcd = checkout === undefined || existsSync(join(checkout, "packages/etcd"));
   if (!hasEtcd) return startCaucusWith(name, build);
   const ports = await freePorts(size);
@@ -77,7 +78,7 @@ export async function startDistantCaucus(
     ];
   };
   const endDistance = async (): Promise<void> => (await distance)?.();
-  const build = checkout === undefined ? {} : { program: join(checkout, PROGRAM) };
+  const build = { program: programIn(checkout) };
   try {
     const system = await startCaucusWith(name, { ...build, size, formedBy }, etcdPorts);
     return { ...system, stop: () => system.stop().finally(endDistance) };

@@ -41,7 +41,12 @@ export function post(path: string, body: object): ReturnType<Requests["write"]> 
 }
 
 /** With `roundTripMs`, the first members are that far apart. */
-export async function startEtcdSystem(name: string, size = 3, roundTripMs = 0): Promise<System> {
+export async function startEtcdSystem(
+  name: string,
+  size = 3,
+  roundTripMs = 0,
+  furtherFlags: (member: EtcdMember) => readonly string[] = () => [],
+): Promise<System> {
   const beganMs = performance.now();
   const directory = await mkdtemp(join(tmpdir(), "caucus-bench-"));
   const ports = await freePorts(2 * size);
@@ -63,7 +68,12 @@ export async function startEtcdSystem(name: string, size = 3, roundTripMs = 0): 
   const first = members[0] as EtcdMember;
   const launch = (member: EtcdMember, place: number): EtcdProcess =>
     // The log of etcd is long and contains nothing that belongs in the results.
-    launchEtcd(member, members, [...flagsOf(place < size), ...listening(place)], "ignore");
+    launchEtcd(
+      member,
+      members,
+      [...flagsOf(place < size), ...listening(place), ...furtherFlags(member)],
+      "ignore",
+    );
   let running = members.map(launch);
   const end = (signal: NodeJS.Signals): Promise<unknown> =>
     Promise.all(running.map((each) => each.stop(signal)));

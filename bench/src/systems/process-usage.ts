@@ -22,17 +22,25 @@ export interface ThreadUsage {
 
 /** What the living threads of a process have used; Linux only, empty elsewhere. */
 export function threadsOf(pid: number): readonly ThreadUsage[] {
-  const folder = `/proc/${pid}/task`;
-  return (existsSync(folder) ? readdirSync(folder) : []).map((id) => ({
+  return threadIdsOf(pid).map((id) => ({
     id: Number(id),
-    processorMicros: Number(readProcess(pid, `task/${id}/schedstat`).split(" ")[0]) / 1_000,
+    processorMicros: threadMicros(pid, id),
     wakeUps: Number(/^voluntary\S+\s+(\d+)/m.exec(readProcess(pid, `task/${id}/status`))?.[1] ?? 0),
   }));
 }
 
 /** CPU time of the living threads of a process, finer than {@link processorMs}. */
 export function processorMicros(pid: number): number {
-  return threadsOf(pid).reduce((sum, thread) => sum + thread.processorMicros, 0);
+  return threadIdsOf(pid).reduce((sum, id) => sum + threadMicros(pid, id), 0);
+}
+
+function threadIdsOf(pid: number): readonly string[] {
+  const folder = `/proc/${pid}/task`;
+  return existsSync(folder) ? readdirSync(folder) : [];
+}
+
+function threadMicros(pid: number, id: string): number {
+  return Number(readProcess(pid, `task/${id}/schedstat`).split(" ")[0]) / 1_000;
 }
 
 /** Resident memory in MB; Linux only, NaN elsewhere and once the process has ended. */

@@ -45,3 +45,7 @@ export interface Requests {
   /** Reads the value that the node itself has, which may be stale. */
   localRead(key: string): HttpRequest;
 }
+
+export function portOf({ nodes }: System): number {
+  return nodes[0]?.etcdPort ?? 0;
+}

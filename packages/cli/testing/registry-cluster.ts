@@ -68,7 +68,11 @@ export class RegistryCluster implements AsyncDisposable {
   }
 
   /** In a secured cluster, it gets the agent secret, and a token with the role `agents`. */
-  async addAgent(name: string, flags: readonly string[] = []): Promise<AgentProcess> {
+  async addAgent(
+    name: string,
+    flags: readonly string[] = [],
+    program: string = CAUCUS_BIN,
+  ): Promise<AgentProcess> {
     const [port] = await freePorts(1);
     const seeds = this.members.nodes.map(({ apiAddress }) => apiAddress).join();
     const secured = this.#isSecured ? await this.#credentialsOf(name) : [];
@@ -78,6 +82,7 @@ export class RegistryCluster implements AsyncDisposable {
       ...secured,
       ...flags,
     ]);
+    agent.program = program;
     this.agents.push(agent);
     await agent.start();
     return agent;
