@@ -57,13 +57,14 @@ export function drawInput(typical: Partial<Input>, scale: number, draw?: Draw): 
 
 /** Each call of a command starts a process, so it gets few of them, on the same data. */
 export function forCommands(input: Partial<Input>): Partial<Input> {
-  const { calls, clients, keys = 1, page, rounds } = input;
+  const { calls, clients, keys = 1, page, rounds, batch } = input;
   return {
     ...input,
     ...(clients && { clients: Math.min(clients, COMMAND_CALLS_MAX) }),
     ...(calls && { calls: Math.min(calls, COMMAND_CALLS_MAX) }),
     ...(rounds && { rounds: 1 }),
-    ...(page && { page: keys }),
+    // Outside transactions, a command reads all pages in one call.
+    ...(page && !batch && { page: keys }),
   };
 }
 

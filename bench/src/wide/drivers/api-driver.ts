@@ -73,14 +73,9 @@ export class ApiDriver implements Partial<Driver> {
     return () => reply.json<{ count: number }>().count;
   }
 
-  async transact({ reads = [], puts = [], lease }: Transaction): Promise<Later<Pair[]>> {
-    const success = [
-      ...reads.map((page) => ({ op: "get", ...spanOf(page), limit: page.limit })),
-      ...puts.map(({ key, value }) => ({ op: "put", key, value, lease })),
-    ];
-    const reply = await this.#call("POST", "txn", { body: { success } });
-    return () =>
-      reply.json<{ results: { records: Pair[] }[] }>().results.flatMap(({ records }) => records);
+  async transact(transaction: Transaction): Promise<Later<Pair[]>> {
+    const reply = await this.#call("POST", "txn", { body: bodyOf(transaction) });
+    return () => recordsIn(reply.text());
   }
 
   async watch(watches: Watches): Promise<Later<Entry[][]>> {
@@ -214,6 +209,19 @@ export class SocketDriver implements Partial<Driver> {
   close(): void {
     this.#socket.terminate();
   }
+}
+
+export function bodyOf({ reads = [], puts = [], lease }: Transaction): string {
+  const success = [
+    ...reads.map((page) => ({ op: "get", ...spanOf(page), limit: page.limit })),
+    ...puts.map(({ key, value }) => ({ op: "put", key, value, lease })),
+  ];
+  return JSON.stringify({ success });
+}
+
+export function recordsIn(answer: string): Pair[] {
+  const { results } = JSON.parse(answer) as { results: { records: Pair[] }[] };
+  return results.flatMap(({ records }) => records);
 }
 
 export function pairsIn(ndjson: string): Pair[] {

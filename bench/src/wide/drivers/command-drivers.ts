@@ -4,10 +4,9 @@ import { execFile } from "node:child_process";
 import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { installed } from "@caucus/base/testing";
 import { CAUCUS_BIN } from "@caucus/cli/testing";
-import { pairsIn } from "./api-driver.ts";
+import { bodyOf, pairsIn, recordsIn } from "./api-driver.ts";
 import {
   base64,
   type Driver,
@@ -20,9 +19,19 @@ import {
   type Listed,
   type Page,
   type Pair,
+  type Transaction,
   TTL_SECONDS,
 } from "./driver.ts";
-import { entriesIn } from "./gateway-driver.ts";
+import { entriesIn, type RangeAnswer } from "./gateway-driver.ts";
+import { occurrences } from "./http-pool.ts";
+
+const COMMAND_TIMEOUT_MS = 120_000;
+
+interface Streams {
+  readonly input?: string;
+  /** The command is ended once it has printed so many. */
+  readonly lines?: number;
+}
 
 export class CaucusCommand implements Partial<Driver> {
   readonly #endpoint: Endpoint;
@@ -64,7 +73,18 @@ export class CaucusCommand implements Partial<Driver> {
 
   import(pairs: readonly Pair[]): Promise<unknown> {
     const lines = pairs.map(({ key, value }) => `${JSON.stringify({ key, value })}\n`);
-    return this.#run(["import", "-"], lines.join(""));
+    return this.#run(["import", "-"], { input: lines.join("") });
+  }
+
+  async transact(transaction: Transaction): Promise<Later<Pair[]>> {
+    const printed = await this.#run(["kv", "txn", bodyOf(transaction), "--json"]);
+    return () => recordsIn(printed);
+  }
+
+  async replay(prefix: string, revision: number, events: number): Promise<Later<Pair[]>> {
+    const words = ["kv", "watch", prefix, `--revision=${revision}`, "--json"];
+    const printed = await this.#run(words, { lines: events });
+    return () => pairsIn(printed);
   }
 
   async grant(): Promise<string> {
@@ -115,10 +135,10 @@ export class CaucusCommand implements Partial<Driver> {
 
   close(): void {}
 
-  #run(words: readonly string[], input?: string): Promise<string> {
+  #run(words: readonly string[], streams?: Streams): Promise<string> {
     const { httpPort, program = CAUCUS_BIN } = this.#endpoint;
     const variables = { CAUCUS_ENDPOINT: `http://${HOST}:${httpPort}` };
-    return run(process.execPath, [program, ...words], variables, input);
+    return run(process.execPath, [program, ...words], variables, streams);
   }
 }
 
@@ -155,6 +175,31 @@ export class EtcdCommand implements Partial<Driver> {
     return this.#entries(prefix, "--prefix");
   }
 
+  async transact({ reads = [], puts = [] }: Transaction): Promise<Later<Pair[]>> {
+    const operations = [
+      ...reads.map(({ after, prefix, limit }) => `get ${after}! ${endOf(prefix)} --limit=${limit}`),
+      ...puts.map(({ key, value }) => `put ${key} ${value}`),
+    ];
+    const input = `\n${operations.join("\n")}\n\n\n`;
+    const printed = await this.#runWith(["txn", "--write-out=json"], { input });
+    type Answer = { responses: { Response: Record<string, RangeAnswer> }[] };
+    return () =>
+      (JSON.parse(printed) as Answer).responses
+        .flatMap(({ Response }) => Object.values(Response))
+        .flatMap(entriesIn);
+  }
+
+  /** An event is three lines: its type, its key and its value. */
+  async replay(prefix: string, revision: number, events: number): Promise<Later<Pair[]>> {
+    const words = ["watch", prefix, "--prefix", `--rev=${revision}`];
+    const printed = await this.#runWith(words, { lines: 3 * events });
+    return () =>
+      Array.from(printed.matchAll(/^PUT\n(.*)\n(.*)$/gm), ([, key = "", value = ""]) => ({
+        key,
+        value,
+      }));
+  }
+
   async grant(): Promise<string> {
     return (await this.#run("lease", "grant", `${TTL_SECONDS}`)).split(" ")[1] ?? "";
   }
@@ -188,7 +233,16 @@ export class EtcdCommand implements Partial<Driver> {
   }
 
   #run(...words: readonly string[]): Promise<string> {
-    return run(this.#program, words, { ETCDCTL_ENDPOINTS: `http://${HOST}:${this.#port}` });
+    return this.#runWith(words, {});
+  }
+
+  #runWith(words: readonly string[], streams: Streams): Promise<string> {
+    return run(
+      this.#program,
+      words,
+      { ETCDCTL_ENDPOINTS: `http://${HOST}:${this.#port}` },
+      streams,
+    );
   }
 }
 
@@ -203,7 +257,7 @@ export class ConsulCommand implements Partial<Driver> {
 
   import(pairs: readonly Pair[]): Promise<unknown> {
     const records = pairs.map(({ key, value }) => ({ key, flags: 0, value: base64(value) }));
-    return this.#run(["kv", "import", "-"], JSON.stringify(records));
+    return this.#run(["kv", "import", "-"], { input: JSON.stringify(records) });
   }
 
   register({ service, id, address, port }: Instance): Promise<unknown> {
@@ -222,22 +276,31 @@ export class ConsulCommand implements Partial<Driver> {
 
   close(): void {}
 
-  #run(words: readonly string[], input?: string): Promise<string> {
-    return run(this.#program, words, { CONSUL_HTTP_ADDR: `${HOST}:${this.#port}` }, input);
+  #run(words: readonly string[], streams?: Streams): Promise<string> {
+    return run(this.#program, words, { CONSUL_HTTP_ADDR: `${HOST}:${this.#port}` }, streams);
   }
 }
 
-async function run(
+function run(
   program: string,
   words: readonly string[],
   variables: Readonly<Record<string, string>>,
-  input = "",
+  { input = "", lines = Infinity }: Streams = {},
 ): Promise<string> {
   // The user's own variables could name another cluster, or a credential for one.
   const env = { PATH: "/usr/bin:/bin", ...variables };
-  const running = promisify(execFile)(program, words, { env, maxBuffer: Infinity });
-  running.child.stdin?.on("error", () => {}).end(input);
-  return (await running).stdout;
+  return new Promise((resolve, reject) => {
+    let left = lines;
+    const options = { env, maxBuffer: Infinity, timeout: COMMAND_TIMEOUT_MS };
+    const child = execFile(program, words, options, (error, printed) =>
+      error === null || left <= 0 ? resolve(printed) : reject(error),
+    );
+    child.stdin?.on("error", () => {}).end(input);
+    child.stdout?.on("data", (text: string) => {
+      left -= occurrences(text, "\n");
+      if (left <= 0) child.kill("SIGKILL");
+    });
+  });
 }
 
 function pageFlags({ limit, revision, isNamesOnly }: Page, revisionFlag: string): string[] {

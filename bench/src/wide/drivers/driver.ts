@@ -84,6 +84,8 @@ export interface Driver {
   transact(transaction: Transaction): Promise<Later<Pair[]>>;
   /** Resolves once all are open, with the events of each. They end when the driver closes. */
   watch(watches: Watches): Promise<Later<Entry[][]>>;
+  /** For a command, which can't tell that its watch is open: runs until it has printed so many events. */
+  replay(prefix: string, revision: number, events: number): Promise<Later<Pair[]>>;
   /** A blocking query, which gives the key's next value. */
   nextValue(key: string, revision: number): Promise<string | undefined>;
   grant(): Promise<string>;

@@ -94,12 +94,16 @@ export const LEASE_STEPS: Feature["steps"] = {
       trial.spread(2 * calls, (client, at) => client.renew(leases[at % clients] as string)),
     );
   }),
-  "revoke-with-keys": step(["grant", "transact", "revoke"], async (trial) => {
+  "revoke-with-keys": step(["grant", "transact", "revoke", "count"], async (trial) => {
     const lease = await trial.client().grant();
     await trial.fill(trial.keys.length, trial.client(), lease);
     await trial.checkStored();
     await trial.time(() => trial.client().revoke(lease));
-    await trial.checkStored(0);
+    assert.equal(
+      (await trial.client().count(trial.keys.prefix))(),
+      0,
+      "keys have outlived their lease",
+    );
   }),
 };
 

@@ -110,6 +110,19 @@ export const WATCH_STEPS: Feature["steps"] = {
       await received(keys.length, () => times(keys.length, (at) => keys.written(at, since)).flat());
     });
   }),
+  "watch-command": step(["replay"], async (trial) => {
+    const { keys } = trial;
+    const revision = (await trial.revision()) + 1;
+    await trial.fill();
+    await trial.time(async () => {
+      const [now, found] = [
+        keys.now(),
+        await trial.client().replay(keys.prefix, revision, keys.length),
+      ];
+      const byKey = (left: Pair, right: Pair): number => (left.key < right.key ? -1 : 1);
+      trial.later(() => keys.check(found().sort(byKey), [now, now]));
+    });
+  }),
   "blocking-key": step(["get", "nextValue"], async (trial) => {
     const { keys, input } = trial;
     await put(trial, 1, () => 0);
