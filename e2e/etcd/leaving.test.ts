@@ -208,6 +208,13 @@ test("E19: each way in and each call that etcd lacks is a loss, and no flag lets
   const disabled = ["user set user:app --roles reader", "user set cert:app --disabled"];
   assert.equal(await after([...disabled, "settings --etcd-users on"], accepting), "0 ");
   assert.ok(!(await contentOf(join(folder, `${count}`))).users.has("app"));
+  writeFileSync(join(folder, "passwords"), "web:secret\n");
+  const underEtcdsRules = await after([
+    ...["patroni", "web"].map((name) => `user set user:${name} --roles reader`),
+    `user passwords ${folder}/passwords`,
+  ]);
+  assert.match(underEtcdsRules, /^11 .*LOCKS OUT "patroni" from the JSON gateway/s);
+  assert.match(underEtcdsRules, /LOCKS OUT "web" unless they show a certificate/);
   await after(["settings --etcd-users off"]);
   for (const user of ["cert:spiffe://example.test/api", "cert:root"]) {
     const said = await after([`user set ${user} --disabled`], accepting);

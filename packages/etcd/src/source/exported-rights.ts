@@ -73,7 +73,6 @@ export function exportedRights(
     roles: [...BUILT_IN_ROLES, ...stored],
     users,
     hasNewRoot: rootPassword !== undefined,
-    hasEtcdUsers,
     needsCertificates,
     isChecked: (user) => hashOf(user) !== "",
   };

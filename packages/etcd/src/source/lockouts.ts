@@ -28,8 +28,6 @@ export interface Comparison {
   readonly users: ReadonlyMap<string, User>;
   readonly hasAuth: boolean;
   readonly hasNewRoot: boolean;
-  /** Whether certificates follow etcd's rules already, as after an import. */
-  readonly hasEtcdUsers: boolean;
   /** Whether the printed command makes etcd demand certificates, and compact. */
   readonly needsCertificates: boolean;
   readonly compacts: boolean;
@@ -40,13 +38,13 @@ export interface Comparison {
 export interface Lockout {
   /** Names who can do less, and the remedy. */
   readonly text: string;
-  /** False if the printed commands make up for it, or if etcd did the same before the import. */
+  /** False if the printed commands make up for it. */
   readonly isLoss: boolean;
 }
 
 /** Call it only if etcd will refuse somebody. */
 export function lockoutsOf(given: Comparison): readonly Lockout[] {
-  const { hasAuth, hasEtcdUsers, hasNewRoot, needsCertificates } = given;
+  const { hasAuth, hasNewRoot, needsCertificates } = given;
   const bearers = quoted(bearersOf(given));
   const withPassword = who(
     given,
@@ -60,14 +58,13 @@ export function lockoutsOf(given: Comparison): readonly Lockout[] {
     lockout(
       needsCertificates ? withPassword : "",
       " unless they show a certificate too, because --client-cert-auth demands one of every client",
-      !hasAuth || !hasEtcdUsers,
     ),
     hasAuth ? ofUsers(given) : [],
   ].flat();
 }
 
 function ofUsers(given: Comparison): readonly Lockout[] {
-  const { compacts, hasEtcdUsers, hasNewRoot, users } = given;
+  const { compacts, hasNewRoot, users } = given;
   const rolesOf = (user: User) => given.roles.filter(({ name }) => user.roles.includes(name));
   const withRole = (isMeant: (role: RoleRecord) => boolean): string =>
     who(given, (user) => !user.roles.includes(ourRoleName(ROOT)) && rolesOf(user).some(isMeant));
@@ -86,7 +83,6 @@ function ofUsers(given: Comparison): readonly Lockout[] {
     lockout(
       who(given, (user) => user.password === undefined && !isApiServer(user)),
       " from the JSON gateway, which Patroni and APISIX use, because etcd refuses a certificate with a common name there; give such a client a password, and a certificate without a common name",
-      !hasEtcdUsers,
     ),
     lockout(
       withRole(({ grants }) =>
