@@ -27,7 +27,10 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
   await using cluster = await RegistryCluster.start({ secret: createSecret() });
   const run = asRootOf(cluster);
   await eventually("a key", () => cluster.caucus("kv", "put", "app/a", "1"));
+  const keys = join(scratchFolder(t), "keys.ndjson");
+  writeFileSync(keys, '{"key":"b","value":"1"}\n');
   const lines = [
+    `import ${keys} --prefix app/* --dry-run`,
     "auth quota set app/* --keys-max 2",
     "auth can read app/* --prefix",
     "export --prefix app/*",
@@ -40,7 +43,7 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
     "kv delete app/* --prefix --in-pieces",
     "service list --prefix app/*",
   ];
-  for (const line of [...lines, "kv watch app/*"]) {
+  for (const line of [...lines, "kv watch app/*", `import ${keys} --prefix app/*`]) {
     const { code, err } = await run(line);
     assert.match(`${code} ${err}`, /^2 .* no wildcards; did you mean "app\/"\? \(--literal/, line);
   }

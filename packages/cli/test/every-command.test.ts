@@ -74,6 +74,7 @@ const UNSEEN = [
   "import --accept-losses",
   "export --accept-losses",
   "export --literal",
+  "import --literal",
   "audit verify --id",
   "audit verify --from",
   "audit verify --offline",

@@ -42,6 +42,7 @@ import {
   TARGET_SCHEMA,
 } from "@caucus/migrate";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
+import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { clusterSource } from "../undo/key-source.ts";
 import { ENCRYPTION_CHECKED_OPTION } from "../undo/kubernetes-encryption.ts";
 import {
@@ -81,6 +82,7 @@ const IMPORT_SCHEMA = {
     settableBy: "flag",
     doc: "Prepends this text to every key. No slash is added, so write config/ rather than config.",
   },
+  literal: { ...LITERAL_PREFIX, requires: ["prefix"] },
   existing: {
     type: "choice",
     choices: ["refuse", "keep", "overwrite"],
@@ -142,6 +144,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand({
       const { losses } = input.notes;
       if (!flags.dryRun) refuseLosses(losses, flags, "Nothing was imported");
       const client = clientOf(flags);
+      await checkPrefix(client, flags.prefix ?? "", flags);
       const kubernetes = new KubernetesRoots(client);
       const inUse = await Promise.all([...objects.roots].map((root) => kubernetes.isInUse(root)));
       const review = inUse.includes(true) ? await objects.review(clusterSource(client)) : undefined;
