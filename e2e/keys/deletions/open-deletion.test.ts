@@ -238,3 +238,37 @@ for (const mode of sampled(["plain", "with a secret"]))
     await holdsUpOnlyItsRange(scene);
     await outlastsCallerAndLeader(scene);
   });
+
+test("a check whose session has a key in an open deletion holds up no result of its node", async () => {
+  await using deleting = await startDeleting();
+  const { cluster, hold, release, step } = deleting;
+  const leader = await cluster.members.leader();
+  const [member, agent] = [new ConsulApi(leader), new ConsulApi(await cluster.addAgent("edge"))];
+  const passes = async (name: string): Promise<boolean> =>
+    (await member.ok<unknown[]>(`health/service/${name}?passing`)).length > 0;
+  for (const Name of ["db", "web"]) {
+    const service = { Name, Check: { TTL: "10m", Status: "passing" } };
+    await eventually(`${Name} is registered`, () =>
+      agent.ok("PUT agent/service/register", service).then(() => true),
+    );
+    await eventually(`${Name} passes`, () => passes(Name));
+  }
+  await fill(leader, "big/", KEYS);
+  const { ID } = await agent.ok<{ ID: string }>("PUT session/create", { Checks: ["service:db"] });
+  for (const key of ["big/zleader", "outside"])
+    assert.equal(await agent.ok(`PUT kv/${key}?acquire=${ID}`, "1"), true);
+  hold();
+  const deleted = member.ok("DELETE kv/big/?recurse");
+  const revision = await step();
+  for (const name of ["db", "web"]) {
+    await agent.ok(`PUT agent/check/fail/service:${name}`, "");
+    await eventually(`${name} no longer passes`, async () => !(await passes(name)));
+  }
+  assert.equal(await metric(leader, OPEN_REVISION), revision);
+  release();
+  await deleted;
+  await eventually(
+    "the lock is free",
+    async () => !(await member.ask("kv/outside")).text.includes(ID),
+  );
+});
