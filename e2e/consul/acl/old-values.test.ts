@@ -1,11 +1,12 @@
 /** Consul keeps no history, so its tokens must not find one here, whichever API they use. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { after, before, test } from "node:test";
 import { freePorts } from "@caucus/base/testing";
-import type { Endpoint } from "@caucus/cli/testing";
+import { type Endpoint, runCommand, scratchFolder } from "@caucus/cli/testing";
 import { ConsulApi } from "../consul-api.ts";
 import { type Secured, startSecured } from "./secured-cluster.ts";
 
@@ -131,6 +132,22 @@ test("N108: a watch from the past shows no value that is gone, and one from now 
   const change = async () => [await put("live", "one"), await put("live", "two")];
   const text = await streamed(member, token, ["/api/watch?key=live&prev_kv=true"], /two/, change);
   assert.match(text, /one.*zero.*two/s);
+});
+
+test("N108: a command that comes to an old value says why it is not shown", async (t) => {
+  const folder = scratchFolder(t);
+  writeFileSync(`${folder}/ca`, member.tls?.ca ?? "");
+  writeFileSync(`${folder}/token`, token, { mode: 0o600 });
+  const flags = `--endpoint https://${member.apiAddress} --ca-file ${folder}/ca --token-file ${folder}/token`;
+  for (const line of [
+    `list app/ --revision ${past}`,
+    `watch app/ --revision ${past}`,
+    "history app/gone",
+  ]) {
+    const { err } = await runCommand(`kv ${line} ${flags}`.split(" "));
+    assert.match(err, /shown old values only if it has acl = "write"/, line);
+    assert.doesNotMatch(err, /is compacted/, line);
+  }
 });
 
 test("N108: a list keeps its revision from page to page, and no longer", async () => {

@@ -1,5 +1,5 @@
 /** Schemas of the messages of `/api/socket`: one WebSocket for many watches, leases and locks. */
-import { answerOf, bodyOf } from "./body.ts";
+import { answerOf, bodyOf, withOptional } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { acquireFields, claimSchema } from "./locks.ts";
 import { problemResponses } from "./problem.ts";
@@ -184,8 +184,9 @@ export const socketMessageSchema = {
       ...answerOf({ kind: kind("waiting"), id, reason }),
     },
     {
-      description: "The watch has ended: its next events are no longer kept.",
-      ...answerOf({ kind: kind("compacted"), id, oldest_revision: revision }),
+      description:
+        "The watch has ended: its next events are no longer kept, or are not shown to this caller for the reason given.",
+      ...withOptional({ reason }, { kind: kind("compacted"), id, oldest_revision: revision }),
     },
     unavailable,
     canceled,

@@ -107,8 +107,8 @@ comes back with it in \`Last-Event-ID\`, as browsers do by themselves, misses no
 - \`mark\`: every event up to \`revision\` has been sent. One comes when the watch is up to date, and at the latest
   after ten quiet seconds.
 - \`waiting\`: why there is no mark now, for instance because the node has lost its cluster. Events follow when they can.
-- \`compacted\`: the next events are no longer kept; \`oldest_revision\` can still be read. The stream ends. A browser
-  that comes back gets 204, which ends its attempts.
+- \`compacted\`: the next events are no longer kept; \`oldest_revision\` can still be read. With a \`reason\`, they are
+  kept, but not shown to this caller. The stream ends. A browser that comes back gets 204, which ends its attempts.
 - \`unavailable\`: this node can't serve the watch now. The stream ends; try again, or use another node.
 - \`error\`: the credential or the right has ended, and so does the stream. The data is a problem, as in an answer.
 

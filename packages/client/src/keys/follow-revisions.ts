@@ -69,6 +69,10 @@ function tooEarly(wanted: number, latest: number): CaucusError {
 
 function compacted(wanted: number, message: unknown): CaucusError {
   const oldestRevision = number(fieldOf(message, "oldest_revision"), "oldest_revision");
-  const text = `revision ${wanted} is compacted; the oldest one that can be read is ${oldestRevision}`;
+  const reason = fieldOf(message, "reason");
+  const text =
+    typeof reason === "string"
+      ? reason
+      : `revision ${wanted} is compacted; the oldest one that can be read is ${oldestRevision}`;
   return new CaucusError("compacted", text, { oldestRevision });
 }

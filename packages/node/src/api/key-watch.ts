@@ -58,8 +58,11 @@ export type WatchMessage =
 
 /** Why a watch has ended by itself. */
 export type WatchEnd =
-  /** Its next events are no longer kept; `oldest` is the oldest revision that can be read. */
-  | { readonly kind: "compacted"; readonly oldest: number }
+  /**
+   * Its next events are no longer kept, or are withheld for `reason`. `oldest` is the oldest revision that can be
+   * read.
+   */
+  | { readonly kind: "compacted"; readonly oldest: number; readonly reason?: string }
   | { readonly kind: "failed"; readonly error: CaucusError };
 
 /**

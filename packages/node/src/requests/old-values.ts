@@ -124,15 +124,17 @@ export class OldValues {
     };
     const watch = open({
       tell: (message) => {
-        const isPast = message.kind === "events" && message.revision <= start && !this.#areShown;
-        const shown = isPast ? this.#withoutOld(message) : message;
+        if (message.kind !== "events" || message.revision > start || this.#areShown)
+          return sink.tell(message);
+        const shown = this.#withoutOld(message);
         if (shown !== undefined) return sink.tell(shown);
         const oldest = currentRevision(state);
         // A sink must not close its watch while it is told something.
         queueMicrotask(() => {
           if (isOver) return;
           close();
-          sink.end({ kind: "compacted", oldest });
+          const reason = `a value of revision ${message.revision} has since been replaced or deleted, and ${WHY}`;
+          sink.end({ kind: "compacted", oldest, reason });
         });
         return "declined";
       },

@@ -45,7 +45,7 @@ export function textOfEnd(end: WatchEnd): WatchText {
     if (nameOfEnd(end) === "unavailable") return unavailableText(end.error.message);
     return watchText({ name: "error", data: problemOfThrown(end.error, 0) });
   }
-  const data = { oldest_revision: end.oldest };
+  const data = { oldest_revision: end.oldest, reason: end.reason };
   return watchText({ name: "compacted", id: COMPACTED_ID, data });
 }
 
