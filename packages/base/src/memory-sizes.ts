@@ -26,6 +26,7 @@ const PARTS = {
   logEntries: [2, 8],
   eventIndex: [16, 64],
   keyCounts: [16, 64],
+  pages: [16, 128],
   cachedAnswers: [2, 16],
   requests: [10, 40],
   answers: [16, 64],
@@ -64,7 +65,8 @@ export function memorySizes(sumMb?: number): MemorySizes {
   const fraction = Math.min(1, (sumMb ?? FULL_MEMORY_MB) / FULL_MEMORY_MB);
   const parts = Object.entries(PARTS).map(([part, [least, full]]) => [
     part,
-    Math.max(least, Math.floor(full * fraction)) * MIB,
+    // A small member needs its memory for the least sizes of the other parts.
+    Math.max(least, Math.floor(full * fraction ** (part === "pages" ? 1.5 : 1))) * MIB,
   ]);
   return Object.fromEntries([["sum", (sumMb ?? 0) * 1_000_000], ["extraCache", 0], ...parts]);
 }

@@ -32,6 +32,10 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
     "if it is full, the history is read repeatedly",
   ],
   keyCounts: ["counting keys", "per thread; only reached with keys that are kilobytes long"],
+  pages: [
+    "[ranges that are read](../design/pages.md)",
+    "only what is listed is kept. It shrinks faster than the other parts",
+  ],
   cachedAnswers: ["cache of Consul API responses", ""],
   requests: [
     "budget for request bodies above 32 KiB",

@@ -3,6 +3,7 @@ import { EventEmitter, once } from "node:events";
 import { after, before, type TestContext, test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { THRESHOLDS } from "@caucus/kv";
 import type { KeyListing, ListOptions } from "@caucus/node";
 import { Reservation } from "@caucus/server";
 import { must, TRANSPORTS } from "./client.ts";
@@ -122,6 +123,11 @@ test("H150: equal ranges are read once, and sorted ones need no spare memory", a
 
 for (const method of ["Range", "RangeStream"]) {
   test(`H43: 1,500 calls of ${method} at once are all answered, and read no value twice`, async (t) => {
+    // From memory, such a range is a small answer, which is copied again if it had to wait.
+    const { page } = THRESHOLDS;
+    THRESHOLDS.page = { ...page, budgetBytes: 0 };
+    t.after(() => Object.assign(THRESHOLDS, { page }));
+    await must(member.connect(), "Range", { ...under("k/"), count_only: true });
     await using raw = await connectRaw(member.port);
     const seen = followReads(t);
     const ends = numbered("k/", 1_500).map((key) => {

@@ -52,12 +52,12 @@ describe("a range that takes many reads", () => {
 
   it("E41: goes on while the scan finds keys, and a count that denies them is made anew", async (t) => {
     const { service } = member.node;
-    const list = service.list.bind(service);
+    const count = service.count.bind(service);
     let missing = 1_000;
-    t.mock.method(service, "list", async (...asked: Parameters<typeof list>) => {
-      if (asked[2]?.counts === "anew") missing = 0;
-      const page = await list(...asked);
-      return page.count === undefined ? page : { ...page, count: page.count - missing };
+    t.mock.method(service, "count", async (...asked: Parameters<typeof count>) => {
+      if (asked[1]?.isAnew === true) missing = 0;
+      const found = await count(...asked);
+      return { ...found, count: found.count - missing };
     });
     const revision = await putAll(member, ["other"]);
     const counts: unknown[] = [];

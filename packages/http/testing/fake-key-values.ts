@@ -36,6 +36,10 @@ export function fakeKeyValues(
       if (seen.consistency === "linearizable") requireCluster();
       return state.data.list(range, limit, readOptions);
     },
+    async count(range, readOptions) {
+      if (readOptions?.consistency !== "local") requireCluster();
+      return state.data.count(range, readOptions);
+    },
     openView: () => state.data.openView(),
     watch: (request, sink) => state.data.watch(request, sink),
     async getLock(lock) {

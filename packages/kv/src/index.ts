@@ -103,6 +103,7 @@ export {
   eventRows,
   eventsIn,
   getRecordAt,
+  getStoredAt,
   oldestRevision,
   type RevisionEvents,
   type RevisionProblem,
@@ -129,7 +130,7 @@ export {
   revisionsAround,
 } from "./core/history/revision-dates.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
-export { getRecord, valueBytesOf } from "./core/keys/key-records.ts";
+export { completeRecord, getRecord, valueBytesOf, withoutValue } from "./core/keys/key-records.ts";
 export {
   currentRevision,
   entriesOf,
@@ -219,6 +220,7 @@ export {
 } from "./core/subjects.ts";
 export { hasDuplicateKey } from "./core/txn/duplicate-keys.ts";
 export { isReadOnly, readInSteps, readTransaction } from "./core/txn/execute-txn.ts";
+export { TxnLimits } from "./core/txn/txn-limits.ts";
 export { keyProblem, leaseIdProblem } from "./core/validate-fields.ts";
 export {
   AUTH_RECORDS_MAX,
@@ -343,6 +345,7 @@ export type {
   BranchResult,
   CommandResult,
   ExecutedResult,
+  GetResult,
   OperationResult,
   RefusedResult,
   TransactResult,
@@ -389,6 +392,7 @@ export { THRESHOLDS, type Thresholds } from "./model/thresholds.ts";
 export {
   type Comparison,
   type DeleteKeys,
+  type GetKeys,
   guardedBy,
   type KeyCondition,
   type KeyOperation,

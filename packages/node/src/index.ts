@@ -200,7 +200,7 @@ export { discardData } from "./membership/join/intention.ts";
 export { memberForLabel } from "./membership/member-for-label.ts";
 export { HASH_HISTORY } from "./readers/hash-history.ts";
 export { type ChangesQuery, FIND_REVISION, LIST_CHANGES } from "./readers/history-changes.ts";
-export { SMALL_PAGE_KEYS } from "./readers/list-pages.ts";
+export { SMALL_PAGE_KEYS } from "./readers/stored-page.ts";
 export { SUM_USAGE } from "./readers/sum-usage.ts";
 export { KvStateMachine } from "./replica/kv-state-machine.ts";
 export { PINNED_MS_MAX } from "./replica/pinned-snapshot.ts";
@@ -215,7 +215,13 @@ export {
 } from "./requests/agent-headers.ts";
 export { WriteRouter } from "./requests/write-router.ts";
 export { OneAtATime } from "./runtime/one-at-a-time.ts";
-export type { PageEncoding, PageFormat } from "./runtime/page-format.ts";
+export {
+  emptyPage,
+  type PageEncoding,
+  type PageFormat,
+  type RowFormat,
+  type RowPage,
+} from "./runtime/page-format.ts";
 export { Readers, runInPlace } from "./runtime/readers.ts";
 export { TimeSlices, type WorkClass } from "./runtime/time-slices.ts";
 export { WatchHub } from "./watch/watch-hub.ts";

@@ -15,6 +15,7 @@ import {
   readLock,
   type StateReader,
 } from "@caucus/kv";
+import { KeyPages } from "../src/pages/key-pages.ts";
 import { DeletionWaits } from "../src/requests/deletion-waits.ts";
 import { LongReads } from "../src/requests/long-reads.ts";
 import { type Read, read } from "../src/requests/read-path.ts";
@@ -69,7 +70,15 @@ function begin(others = 0) {
     deletionWaits.changed();
     return noted;
   }
-  return { ...scene, ask, longReads: new LongReads({ ...base, readers: new Readers(slices) }) };
+  return {
+    ...scene,
+    ask,
+    longReads: new LongReads({
+      ...base,
+      pages: new KeyPages(base.state, () => scene),
+      readers: new Readers(slices),
+    }),
+  };
 }
 
 const countIn = (prefix: string, revision?: number) => (state: StateReader) =>

@@ -11,6 +11,7 @@ import { HistoryHash, readAppliedPosition } from "@caucus/kv";
 import { type OpenedStorage, openStorage } from "@caucus/storage";
 import type { SinkState } from "../src/api/key-watch.ts";
 import { ClusterBuilder } from "../src/backup/cluster-builder.ts";
+import { KeyPages } from "../src/pages/key-pages.ts";
 import { COUNT_KEYS } from "../src/readers/count-keys.ts";
 import { HASH_HISTORY } from "../src/readers/hash-history.ts";
 import { readPage } from "../src/readers/list-pages.ts";
@@ -52,7 +53,8 @@ async function sceneOf(t: TestContext, storage: OpenedStorage, seed: number) {
   const change = () => (below(20) === 0 ? data.apply({ kind: "delete-range", ...range() }) : put());
   const moved = async () =>
     (await Promise.all(moves.calls.map(({ result }) => result))).filter(Boolean).length;
-  return { below, change, data, moved, put, range, readers, slices, state, storage };
+  const pages = new KeyPages(state, () => data);
+  return { below, change, data, moved, pages, put, range, readers, slices, state, storage };
 }
 
 type Scene = Awaited<ReturnType<typeof sceneOf>>;

@@ -102,7 +102,7 @@ test("N350, N351, N355: only requests and watches that touch the range wait, and
     await put(node, "other", "1");
     assert.equal(await get(leader, "other"), "1");
     await other.has(1);
-    const past = await node.service.list(under("k/"), 1, { revision: revision - 1, counts: true });
+    const past = await node.service.count(under("k/"), { revision: revision - 1 });
     assert.equal(past.count, KEYS);
     const soon = { timeoutMs: 300 };
     const absent = { kind: "delete", key: encodeUtf8("k/absent") } as const;

@@ -49,6 +49,7 @@ import type {
 import { commandError } from "../src/api/refusals.ts";
 import type { ReadOptions, WriteOptions } from "../src/api/request-options.ts";
 import { AccessControl } from "../src/auth/access-control.ts";
+import { KeyPages } from "../src/pages/key-pages.ts";
 import { KvStateMachine } from "../src/replica/kv-state-machine.ts";
 import {
   checkLease,
@@ -182,6 +183,10 @@ export class MemoryKeyValues implements KeyValues, Leases {
     return this.#store.list(range, limit, options);
   }
 
+  count(range: KeyRange, options: ReadOptions = {}): ReturnType<KeyValues["count"]> {
+    return this.#store.count(range, options);
+  }
+
   listLocks(after: Uint8Array, limit: number): ReturnType<Leases["listLocks"]> {
     return this.#store.listLocks(after, limit);
   }
@@ -260,7 +265,14 @@ export class MemoryKeyValues implements KeyValues, Leases {
 
   /** Callers take the real paths of reads and writes, on which nothing has to wait. */
   #storeParts({ clock, signal }: Pick<StoreParts, "clock" | "signal">): StoreParts {
-    const base = { ...AT_ONCE, clock, signal, state: this.#state, deadlines: new Deadlines(0) };
+    const base = {
+      ...AT_ONCE,
+      clock,
+      signal,
+      state: this.#state,
+      deadlines: new Deadlines(0),
+      pages: new KeyPages(this.#state, () => this),
+    };
     const submit: WriteRouter["submit"] = ({ data: given, principal }, done) => {
       try {
         // Nobody would propose slices here, so a large range is deleted at once.

@@ -3,8 +3,7 @@
  * values and lies. None of its requests is valid, so none may change anything.
  */
 
-import type { Rng } from "@caucus/base";
-import { RELEASE } from "@caucus/base";
+import { RELEASE, type Rng } from "@caucus/base";
 import {
   encodeMessages,
   encodeSnapshotHeader,

@@ -43,6 +43,7 @@ const NEED_PERMISSION: Cases = {
   ],
   get: [(store) => store.get(key), (store) => store.get(key, LOCAL)],
   list: [(store) => store.list(range, 1), (store) => store.list(range, 1, LOCAL)],
+  count: [(store) => store.count(range), (store) => store.count(range, LOCAL)],
   openView: [async (store) => (await store.openView(range)).close()],
   getLock: [(store) => store.getLock(key)],
   runTask: [(store) => store.runTask(TASK, undefined, { range })],

@@ -25,14 +25,22 @@ export function lowThresholds(seed: number): Thresholds {
     },
     unslicedKeysMax: dice.pick([1, 2, 4]),
     sliceKeys: dice.pick([1, 1, 2]),
+    page: {
+      keysMax: dice.pick([1, 2, 4]),
+      bytesMax: dice.pick([100, 10_000]),
+      changesMax: dice.pick([2, 16, 64]),
+      patchMax: { keys: dice.pick([1, 8, 64]), bytes: dice.pick([200, 100_000]) },
+      followEventsMax: dice.pick([4, 64, 1_024]),
+      budgetBytes: dice.pick([8_000, 60_000, 1_000_000]),
+    },
   };
 }
 
-/** One seed in five has low thresholds from its start. All have tiny slices. */
+/** One seed in five has low thresholds from its start. All have tiny slices and pages. */
 export function thresholdsOf(seed: number): Thresholds {
   const low = lowThresholds(seed);
-  const { sliceKeys, unslicedKeysMax } = low;
-  return seed % 5 === 0 ? low : { ...REAL_THRESHOLDS, sliceKeys, unslicedKeysMax };
+  const { page, sliceKeys, unslicedKeysMax } = low;
+  return seed % 5 === 0 ? low : { ...REAL_THRESHOLDS, page, sliceKeys, unslicedKeysMax };
 }
 
 /** Sets the thresholds of this process. Returns the function that restores the former ones. */

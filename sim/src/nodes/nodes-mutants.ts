@@ -3,6 +3,7 @@ import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
 import { AUTH_MUTANTS } from "./auth-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
 import { SESSION_MUTANTS } from "./session-mutants.ts";
+import { PAGE_MUTANTS } from "./slices/page-mutants.ts";
 import { WAIT_MUTANTS } from "./slices/wait-mutants.ts";
 import { TIME_MUTANTS } from "./time-mutants.ts";
 import { WATCH_MUTANTS } from "./watch-mutants.ts";
@@ -323,6 +324,7 @@ export const NODES_MUTANTS: readonly Mutant[] = [
   ...WATCH_MUTANTS,
   ...AUTH_MUTANTS,
   ...WAIT_MUTANTS,
+  ...PAGE_MUTANTS,
   ...PROMISES,
   ...CHANGES,
   ...SILENCE,

@@ -9,7 +9,7 @@ import type { Problem, Repository } from "./repository.ts";
 const LAYERS: ReadonlyMap<string, string> = new Map([
   [
     "node",
-    "standalone assembly gossip leases import backup membership auth watch upkeep admin requests readers replica api runtime",
+    "standalone assembly gossip leases import backup membership auth watch upkeep admin requests readers pages replica api runtime",
   ],
   ["rpc", "peers calls receipts limits grpc messages"],
   ["grpc", "driver core wire"],

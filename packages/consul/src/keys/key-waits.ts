@@ -1,10 +1,11 @@
 /** H152: how a blocking query on keys learns whether its answer has changed since its index. */
 
 import { latin1 } from "@caucus/base";
+import type { RowPage } from "@caucus/node";
 import { hasChanged, PagedList, waitForChange } from "@caucus/server";
 import type { ConsulCall } from "../calls/routes.ts";
 import { BEYOND_WAIT_MS, waitAsAsked } from "../calls/waiting.ts";
-import { NEWEST_REVISION } from "./list-formats.ts";
+import { CONSUL_NAMES } from "./list-formats.ts";
 import type { ReadableKeys } from "./readable-keys.ts";
 
 /** Beyond this many characters of ranges, the answers that were asked for longest ago are forgotten. */
@@ -84,13 +85,13 @@ export class KeyWaits {
     const count = this.#counts.get(nameOf(keys, index));
     if (count === undefined) return undefined;
     this.answered(keys, index, count);
-    const list = new PagedList({
+    const list = new PagedList<RowPage>({
       keyValues: keys,
       range: keys.range,
       options: { consistency: "local", keysOnly: true },
-      encoding: { format: NEWEST_REVISION, argument: undefined },
+      encoding: CONSUL_NAMES,
     });
-    while (!list.isDone) if ((await list.page()) > index) return undefined;
+    while (!list.isDone) if ((await list.page()).newest > index) return undefined;
     return list.keys === count ? list.revision : undefined;
   }
 }

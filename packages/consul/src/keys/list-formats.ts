@@ -1,6 +1,6 @@
-/** The pages of a list as Consul shows them. Reader threads load this module. */
+/** The pages of a list as Consul shows them: items of a JSON array, each after its comma. Reader threads load this module. */
 import { type KeyEntry, prefixEnd } from "@caucus/kv";
-import type { PageFormat } from "@caucus/node";
+import { type PageFormat, type RowFormat, textRows } from "@caucus/node/page-format";
 import { arrayOf, bufferOf } from "./entries.ts";
 
 /** Reading through a smaller folder costs less than another page. */
@@ -16,8 +16,7 @@ export interface ListStyle {
 }
 
 export interface ListPage {
-  /** A JSON array without its closing bracket. */
-  readonly json: Uint8Array;
+  readonly bytes: Uint8Array;
   /** The latest revision of any key. */
   readonly newest: number;
   readonly lastName?: string | undefined;
@@ -25,20 +24,30 @@ export interface ListPage {
   readonly folderEnd?: Uint8Array | undefined;
 }
 
-export const NEWEST_REVISION: PageFormat<undefined, number> = {
+const PLAIN = { json: JSON.stringify };
+
+export const CONSUL_ENTRIES: RowFormat = {
   module: import.meta.url,
-  name: "NEWEST_REVISION",
-  run: newestOf,
+  name: "CONSUL_ENTRIES",
+  run: (entries) => textRows(entries.map((entry) => itemsOf(arrayOf(PLAIN, [entry])))),
 };
 
+export const CONSUL_NAMES: RowFormat = {
+  module: import.meta.url,
+  name: "CONSUL_NAMES",
+  run: (entries) =>
+    textRows(entries.map(({ key }) => `,${JSON.stringify(bufferOf(key).toString())}`)),
+};
+
+/** For folders, whose names depend on their neighbours, and for pretty lists. */
 export const CONSUL_PAGE: PageFormat<ListStyle, ListPage> = {
   module: import.meta.url,
   name: "CONSUL_PAGE",
   run(entries, { isPretty, lastName, prefix, separator }) {
     const json = (value: unknown): string => JSON.stringify(value, undefined, isPretty ? 4 : 0);
-    const opened = (array: string): Buffer => Buffer.from(array).subarray(0, -1);
     const newest = newestOf(entries);
-    if (separator === undefined) return { json: opened(arrayOf({ json }, entries)), newest };
+    if (separator === undefined)
+      return { bytes: Buffer.from(itemsOf(arrayOf({ json }, entries))), newest };
     const [mark, start] = [Buffer.from(separator), Buffer.byteLength(prefix)];
     const folderOf = (key: Uint8Array): Uint8Array | undefined => {
       const at = separator === "" ? -1 : bufferOf(key).indexOf(mark, start);
@@ -47,14 +56,19 @@ export const CONSUL_PAGE: PageFormat<ListStyle, ListPage> = {
     const names = entries.map(({ key }) => bufferOf(folderOf(key) ?? key).toString());
     const late = entries.at(-SKIPPED_KEYS_MIN);
     const folder = late && folderOf(late.key);
+    const distinct = names.filter((name, at) => name !== (at > 0 ? names[at - 1] : lastName));
     return {
-      json: opened(json(names.filter((name, at) => name !== (at > 0 ? names[at - 1] : lastName)))),
+      bytes: Buffer.from(itemsOf(json(distinct))),
       newest,
       lastName: names.at(-1) ?? lastName,
       folderEnd: folder && prefixEnd(folder),
     };
   },
 };
+
+function itemsOf(array: string): string {
+  return array === "[]" ? "" : `,${array.slice(1, -1)}`;
+}
 
 function newestOf(entries: readonly KeyEntry[]): number {
   return entries.reduce((newest, { record }) => Math.max(newest, record.modRevision), 0);

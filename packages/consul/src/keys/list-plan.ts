@@ -1,11 +1,19 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import { onKeys } from "@caucus/kv";
+import type { PageEncoding } from "@caucus/node";
 import { type Built, PagedList, type ResponsePlan } from "@caucus/server";
 import type { ConsulCall } from "../calls/routes.ts";
-import { CONSUL_PAGE, type ListPage, type ListStyle, SKIPPED_KEYS_MIN } from "./list-formats.ts";
+import {
+  CONSUL_ENTRIES,
+  CONSUL_NAMES,
+  CONSUL_PAGE,
+  type ListPage,
+  type ListStyle,
+  SKIPPED_KEYS_MIN,
+} from "./list-formats.ts";
 import type { ReadableKeys } from "./readable-keys.ts";
 
-const COMMA = 0x2c;
+const BRACKET = 0x5b;
 
 /** What the pages of a list have shown so far; see `Found`. */
 interface Tally {
@@ -37,7 +45,9 @@ export function listPlan(
     async build(memory) {
       const style: ListStyle = { isPretty, prefix, separator };
       const options = { keysOnly, context: call.request.context };
-      const encoding = { format: CONSUL_PAGE, argument: style };
+      const rows = keysOnly ? CONSUL_NAMES : CONSUL_ENTRIES;
+      const encoding: PageEncoding<ListPage> =
+        isPretty || separator ? { format: CONSUL_PAGE, argument: style } : rows;
       const list = new PagedList({ keyValues: keys, range: keys.range, options, encoding }, memory);
       const pages = await list.pages(true);
       const tally = { newest: 0, hasSkipped: false };
@@ -55,17 +65,17 @@ async function* joined(
   tally: Tally,
 ): AsyncGenerator<Uint8Array> {
   let isEmpty = true;
-  for await (const { folderEnd, json, lastName, newest } of pages) {
+  for await (const { bytes, folderEnd, lastName, newest } of pages) {
     const skips = folderEnd !== undefined && list.skipTo(folderEnd);
     // The next folder may be large too, so little of it is read.
     list.pageKeys = skips ? SKIPPED_KEYS_MIN : Math.min(4 * list.pageKeys, LIST_LIMIT_MAX);
     style.lastName = lastName;
     tally.hasSkipped ||= skips;
     tally.newest = Math.max(tally.newest, newest);
-    if (json.length === 1) continue;
-    if (!isEmpty) json[0] = COMMA;
+    if (bytes.length === 0) continue;
+    if (isEmpty) bytes[0] = BRACKET;
     isEmpty = false;
-    yield json;
+    yield bytes;
   }
   tally.count = list.keys;
   yield Buffer.from(isEmpty ? "[]" : "]");

@@ -3,6 +3,7 @@
  * longer for each than the database does.
  */
 import type { KeyEntry } from "@caucus/kv";
+import type { EncodedRows } from "@caucus/node/page-format";
 
 /** The first byte of each field: its number, and whether a length follows. */
 const KEY = 0x0a;
@@ -14,14 +15,23 @@ const LEASE = 0x30;
 
 /** Encodes the entries as the repeated field with this number, which must be below 16. */
 export function encodeKeyValues(field: number, entries: readonly KeyEntry[]): Uint8Array {
+  return keyValueRows(field, entries).bytes;
+}
+
+/** Like `encodeKeyValues`, with the end of each entry. */
+export function keyValueRows(field: number, entries: readonly KeyEntry[]): EncodedRows {
   const sizes = entries.map(keyValueSize);
-  const target = Buffer.allocUnsafe(sizes.reduce((sum, size) => sum + nestedSize(size), 0));
+  const bytes = Buffer.allocUnsafe(sizes.reduce((sum, size) => sum + nestedSize(size), 0));
   let at = 0;
-  for (let place = 0; place < entries.length; place++) {
-    at = writeField(target, at, (field << 3) | 2, sizes[place] as number);
-    at = writeKeyValue(target, at, entries[place] as KeyEntry);
-  }
-  return target;
+  const ends = entries.map((entry, place) => {
+    at = writeKeyValue(
+      bytes,
+      writeField(bytes, at, (field << 3) | 2, sizes[place] as number),
+      entry,
+    );
+    return at;
+  });
+  return { bytes, ends };
 }
 
 export function keyValueSize({ key, record }: KeyEntry): number {

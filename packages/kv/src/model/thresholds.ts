@@ -28,6 +28,21 @@ export interface Thresholds {
   /** The keys of one slice, which take a few milliseconds. The entry carries this number too. */
   sliceKeys: number;
   eventIndex: EventIndexLimits;
+  page: PageLimits;
+}
+
+/** N360: of the pages in which a member keeps the ranges that are read. */
+export interface PageLimits {
+  readonly keysMax: number;
+  readonly bytesMax: number;
+  /** A page is dropped after more changes than this without a read. */
+  readonly changesMax: number;
+  /** What one read takes from the database for its pages, key by key, before it reads the range there. */
+  readonly patchMax: { readonly keys: number; readonly bytes: number };
+  /** The events that one read follows, in about two milliseconds. */
+  readonly followEventsMax: number;
+  /** Default: their share of the memory. */
+  readonly budgetBytes?: number;
 }
 
 export interface EventIndexLimits {
@@ -55,4 +70,11 @@ export const THRESHOLDS: Thresholds = {
   unslicedKeysMax: 1_000,
   sliceKeys: 250,
   eventIndex: { segmentEvents: 1_024, narrowRows: 47 },
+  page: {
+    keysMax: 128,
+    bytesMax: 64 * 1_024,
+    changesMax: 256,
+    patchMax: { keys: 256, bytes: 512 * 1_024 },
+    followEventsMax: 1_024,
+  },
 };

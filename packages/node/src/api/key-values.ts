@@ -25,18 +25,13 @@ export interface ListOptions extends ReadOptions {
   readonly keysOnly?: boolean;
   /** See {@link KeyValues.openView}. */
   readonly view?: ListView | undefined;
-  /**
-   * Asks for {@link KeyListing.count} too. A count can take many turns, and ends with its request. No view keeps its
-   * revision from being compacted. `anew`: the node first forgets its earlier counts.
-   */
-  readonly counts?: true | "anew" | undefined;
   /** The page is returned as `encoded`, without `entries`. */
   readonly encoding?: PageEncoding | undefined;
   /** The page ends before it has more bytes than this, or than `LIST_BYTES_MAX`, but has one record. */
   readonly bytesMax?: number | undefined;
   /** If the first record exceeds `bytesMax`, the page is empty instead. */
   readonly isStrict?: boolean | undefined;
-  /** `small`: the page ends where a reader thread would be needed. `large`: it is known to need one. */
+  /** `small`: the page ends where a reader thread would be needed. `large`: unless it is in memory, it needs one. */
   readonly pageSize?: "small" | "large" | undefined;
   /** A page that has fewer keys, and is not the last one, is not wanted: an empty one is returned. */
   readonly keysMin?: number | undefined;
@@ -61,9 +56,18 @@ export interface KeyListing {
   readonly nextBytes?: number | undefined;
   /** What the `encoding` has made of so many keys, and bytes of keys and values. */
   readonly encoded?: Readonly<{ keys: number; bytes?: number; page: unknown }> | undefined;
-  /** The number of keys in the whole range, if that was asked for. */
-  readonly count?: number;
   /** Pass it to the request for the next page to get the whole list of one moment. */
+  readonly revision: number;
+}
+
+export interface CountOptions extends ReadOptions {
+  /** The node first forgets what it remembers of the keys. */
+  readonly isAnew?: boolean;
+}
+
+export interface KeyCount {
+  readonly count: number;
+  /** The latest one when the count began. */
   readonly revision: number;
 }
 
@@ -112,6 +116,8 @@ export interface KeyValues {
   get(key: Uint8Array, options?: ReadOptions): Promise<KeyReading>;
   /** The first records of the range: at most `limit` (1 to 1,000) and 4 MiB. */
   list(range: KeyRange, limit: number, options?: ListOptions): Promise<KeyListing>;
+  /** It can take many turns, and ends with its request. No view keeps its revision from being compacted. */
+  count(range: KeyRange, options?: CountOptions): Promise<KeyCount>;
   /**
    * With the view, lists of the range can read the revision of the first one, even once that is
    * compacted. From then on, they fail with `unavailable` after 30 s without a list, or after an

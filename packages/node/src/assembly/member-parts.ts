@@ -4,6 +4,7 @@ import { CaucusError } from "@caucus/base";
 import { readAppliedPosition } from "@caucus/kv";
 import { Renewals } from "../leases/renewals.ts";
 import type { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
+import { KeyPages } from "../pages/key-pages.ts";
 import type { ListViews } from "../replica/list-views.ts";
 import { DeletionWaits } from "../requests/deletion-waits.ts";
 import { historyAdviserOf } from "../requests/history-advice.ts";
@@ -35,13 +36,15 @@ export function memberPartsOf(
   const active = (outcome?: "not_applied"): ActiveMember => requireMember(node, outcome);
   const administration = new Administration({ ...node, require: () => active("not_applied") });
   const commitsEarly = (): boolean => node.lifecycle.active?.raft.driver.commitsEarly() === true;
+  const pages = new KeyPages(node.state, () => node.lifecycle.active);
   const renewals = new Renewals({ ...node, administration, commitsEarly, require: active });
   return {
     ...node,
     require: active,
     administration,
     barrier: new ReadBarrier({ ...node, require: active }),
-    longReads: new LongReads({ ...node, require: active }),
+    pages,
+    longReads: new LongReads({ ...node, pages, require: active }),
     deletionWaits: new DeletionWaits(node),
     openLists: new Map(),
     knowsLeader: () => active().routing.route.kind !== "none",

@@ -45,6 +45,7 @@ export const REFUSED_WITHOUT_RAFT: KeyValues & Leases & ClusterAdministration = 
   transact: refuseChange,
   get: refuse,
   list: refuse,
+  count: refuse,
   openView: refuse,
   getLock: refuse,
   history: refuse,

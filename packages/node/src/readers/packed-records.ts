@@ -2,13 +2,13 @@
 import { ByteReader, ByteWriter } from "@caucus/base";
 import { decodeRecord, encodeRecord, type KeyEntry } from "@caucus/kv";
 import type { RevisionMessage, WatchEvent } from "../api/key-watch.ts";
-import type { PageFormat } from "../runtime/page-format.ts";
+import type { RowFormat } from "../runtime/page-format.ts";
 
 const HEAD_BYTES = 32;
 const NO_RECORD = new Uint8Array(0);
 const KINDS: readonly WatchEvent["kind"][] = ["put", "delete", "expired", "revoked"];
 
-export const PACKED_ENTRIES: PageFormat<undefined, Uint8Array> = {
+export const PACKED_ENTRIES: RowFormat = {
   module: import.meta.url,
   name: "PACKED_ENTRIES",
   run(entries) {
@@ -18,15 +18,18 @@ export const PACKED_ENTRIES: PageFormat<undefined, Uint8Array> = {
         0,
       ),
     );
-    for (const { key, record } of entries) {
+    const ends = entries.map(({ key, record }) => {
       writer.bytes(key);
       writer.bytes(encodeRecord(record));
-    }
-    return writer.finish();
+      return writer.length;
+    });
+    return { bytes: writer.finish(), ends };
   },
 };
 
-export function unpackEntries(packed: Uint8Array): KeyEntry[] {
+export function unpackEntries({ buffer, byteOffset, length }: Uint8Array): KeyEntry[] {
+  // Views of a Buffer take longer to make.
+  const packed = new Uint8Array(buffer, byteOffset, length);
   const entries: KeyEntry[] = [];
   for (const reader = new ByteReader(packed); reader.remaining > 0; )
     entries.push({ key: field(reader), record: decodeRecord(field(reader)) });

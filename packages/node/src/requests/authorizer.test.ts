@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { testContext } from "../../test/test-context.ts";
+import { KeyPages } from "../pages/key-pages.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { type ReadPathParts, read } from "./read-path.ts";
 import { writerOf } from "./write-path.ts";
@@ -17,10 +18,15 @@ const require = () => assert.fail("the request has got past its permission");
 
 const REQUESTS = {
   write: (parts: ReturnType<typeof testContext>) =>
-    writerOf({ ...parts, require, deletionWaits: { wait: require } }, BEHIND)(
-      { kind: "put", key, value: key },
-      options,
-    ),
+    writerOf(
+      {
+        ...parts,
+        require,
+        pages: new KeyPages(parts.state, require),
+        deletionWaits: { wait: require },
+      },
+      BEHIND,
+    )({ kind: "put", key, value: key }, options),
   read: (parts: ReturnType<typeof testContext>) =>
     read({ ...parts, require } as unknown as ReadPathParts, BEHIND, options, {
       required: [],

@@ -2,7 +2,6 @@
 
 import { assert, CaucusError } from "@caucus/base";
 import {
-  type BranchResult,
   type Command,
   type CommandResult,
   encodeCommand,
@@ -57,16 +56,4 @@ export function readResult(result: CommandResult): TransactResult {
 export function transactResult({ result }: { readonly result: CommandResult }): TransactResult {
   assert(result.kind === "transact", "a transaction must have the result of one");
   return result;
-}
-
-/** Size of the values in a result. */
-export function answerBytes({ results }: Pick<BranchResult, "results">): number {
-  let bytes = 0;
-  for (const result of results) {
-    if (result.kind === "transact") bytes += answerBytes(result);
-    else if (result.kind === "get") {
-      for (const { record } of result.entries) bytes += record.value.length;
-    }
-  }
-  return bytes;
 }

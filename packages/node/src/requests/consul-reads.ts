@@ -13,7 +13,6 @@ import {
   type Permissions,
   readConsulHead,
   readConsulSession,
-  readConsulTxn,
   requiredPermissions,
   type SessionLease,
   type StateReader,
@@ -26,13 +25,12 @@ import type {
   ConsulSessionQuery,
   ListedConsulSession,
 } from "../api/consul-reads.ts";
-import { commandError } from "../api/refusals.ts";
 import type { ReadOptions } from "../api/request-options.ts";
 import { checkLimit } from "../replica/state-reads.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { checkedCommand } from "./commands.ts";
-import type { LongReads } from "./long-reads.ts";
 import { type ReadPathParts, read } from "./read-path.ts";
+import { readConsul, type TransactionParts } from "./read-transactions.ts";
 import { expectedResultBytes } from "./result-size.ts";
 import type { SessionWaits } from "./session-waits.ts";
 
@@ -41,8 +39,9 @@ const PAGE_KEYS_MAX = 10_000;
 /** How many keys of a session are searched for one that the client may know. */
 const TELLING_KEYS_MAX = 16;
 
-export interface ConsulReadsParts extends ReadPathParts {
-  readonly longReads: Pick<LongReads, "count" | "read">;
+export interface ConsulReadsParts
+  extends ReadPathParts,
+    Omit<TransactionParts, "require" | "slices"> {
   readonly sessionWaits: SessionWaits;
 }
 
@@ -56,7 +55,6 @@ export class StoreConsulReads implements ConsulReads {
   }
 
   transact(command: ConsulTxn, options: ReadOptions): Promise<ConsulTxnResult> {
-    const { longReads, slices, state } = this.#parts;
     return read(this.#parts, this.#authorizer, options, {
       required: this.#authorizer ? requiredPermissions(command) : [],
       workClass: "long",
@@ -64,15 +62,8 @@ export class StoreConsulReads implements ConsulReads {
         assert(command.operations.every(onlyReads), "a read must change nothing");
         checkedCommand(command, {});
       },
-      bytes: () => expectedResultBytes(state, command),
-      async query(_state, scope) {
-        const result = await longReads.read((reader) => readConsulTxn(reader, command), scope);
-        if (result.kind === "refused") throw commandError(result);
-        assert(result.kind === "consul-txn", "a transaction must have the result of one");
-        for (const { entries } of result.outcomes)
-          slices.owe(entries.reduce((bytes, { record }) => bytes + record.value.length, 0));
-        return result;
-      },
+      bytes: () => expectedResultBytes(this.#parts, command),
+      query: (_state, scope) => readConsul(this.#parts, command, scope),
     });
   }
 

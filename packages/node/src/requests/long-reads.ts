@@ -6,13 +6,15 @@
 import { CaucusError, type Steps, takeSteps } from "@caucus/base";
 import {
   type CommandResult,
+  checkPassed,
   type KeyRange,
   readAppliedPosition,
   type StateReader,
   type StateSnapshot,
 } from "@caucus/kv";
-import type { RequestContext } from "../api/request-context.ts";
+import type { KeyPages } from "../pages/key-pages.ts";
 import { COUNT_KEYS } from "../readers/count-keys.ts";
+import { checkRevision } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { OneAtATime } from "../runtime/one-at-a-time.ts";
 import type { QueryScope } from "./read-path.ts";
@@ -24,6 +26,7 @@ type Transaction = (reader: StateReader) => Steps<CommandResult>;
 
 export interface LongReadsParts
   extends Pick<NodeContext, "clock" | "deadlines" | "readers" | "state"> {
+  readonly pages: KeyPages;
   readonly slices: Pick<NodeContext["slices"], "call">;
   /** Throws if the node has stopped serving: its store may be closed then. Returns the member. */
   readonly require: () => object;
@@ -56,23 +59,30 @@ export class LongReads {
     return this.#reads.run(() => this.#readSnapshot(transaction, index, deadlineMs));
   }
 
-  /** @throws CaucusError `compacted` or `unavailable` */
+  /** @throws CaucusError `compacted`, `future_revision` or `unavailable` */
   count(
-    range: KeyRange,
+    whole: KeyRange,
     revision: number,
-    context: RequestContext,
-    isAnew: boolean,
-  ): Promise<number> {
-    const { readers, require, state } = this.#parts;
+    { context, guard }: QueryScope,
+    isAnew = false,
+  ): number | Promise<number> {
+    const { pages, readers, require, state } = this.#parts;
+    checkRevision(guard(state), revision);
+    checkPassed(guard(state), whole, revision);
     const member = require();
     if (member !== this.#member || isAnew) this.#history++;
     this.#member = member;
+    if (isAnew) pages.clear();
+    const { count, rest: range } = pages.count(whole, revision);
+    if (range === undefined) return count;
     const check = (): void => {
       context.check();
       if (require() !== member) throw new CaucusError("unavailable", "the count was given up");
     };
     const query = { range, revision, history: this.#history };
-    return readers.run(COUNT_KEYS, query, { state, revision, range, check });
+    return readers
+      .run(COUNT_KEYS, query, { state, revision, range, check })
+      .then((rest) => count + rest);
   }
 
   async #readSnapshot(

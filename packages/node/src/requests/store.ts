@@ -17,7 +17,6 @@ import {
   prefixEnd,
   type Quota,
   type RequiredPermission,
-  readInSteps,
   readLease,
   readLock,
   readQuotas,
@@ -30,7 +29,9 @@ import {
 } from "@caucus/kv";
 import type { ConsulReads } from "../api/consul-reads.ts";
 import type {
+  CountOptions,
   HistoryReading,
+  KeyCount,
   KeyListing,
   KeyReading,
   KeyValues,
@@ -68,13 +69,21 @@ import {
   leaseTtlMs,
   unknownLease,
 } from "../replica/lease-reads.ts";
-import { checkKey, checkLimit, checkList, readHistory, readKey } from "../replica/state-reads.ts";
+import {
+  checkKey,
+  checkLimit,
+  checkList,
+  checkRange,
+  readHistory,
+  readKey,
+} from "../replica/state-reads.ts";
 import type { ReadTask } from "../runtime/readers.ts";
 import type { Authorizer } from "./authorizer.ts";
-import { answerBytes, isServedAsRead, readResult, transactResult } from "./commands.ts";
+import { isServedAsRead, transactResult } from "./commands.ts";
 import { type ConsulReadsParts, StoreConsulReads } from "./consul-reads.ts";
 import { OldValues, type OldValuesParts } from "./old-values.ts";
 import { ALL_KEYS, type Read, read } from "./read-path.ts";
+import { readTxn } from "./read-transactions.ts";
 import { deadlineOf } from "./request-deadline.ts";
 import { expectedResultBytes } from "./result-size.ts";
 import { type WriterParts, writerOf } from "./write-path.ts";
@@ -110,21 +119,13 @@ export class Store implements KeyValues, Leases {
   async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
     if (!isServedAsRead(command, options))
       return transactResult(await this.write(command, options));
-    const { longReads, slices, state } = this.#parts;
+    const parts = this.#parts;
     return this.#read(options, {
       required: this.#authorizer ? requiredPermissions(command) : [],
       workClass: "long",
       validate: () => this.#oldValues?.checkCommand(command),
-      bytes: () => expectedResultBytes(state, command),
-      query(_state, scope) {
-        const answer = (found: Parameters<typeof readResult>[0]): TransactResult => {
-          const result = readResult(found);
-          slices.owe(answerBytes(result));
-          return result;
-        };
-        const found = longReads.read((reader) => readInSteps(reader, command), scope);
-        return found instanceof Promise ? found.then(answer) : answer(found);
-      },
+      bytes: () => expectedResultBytes(parts, command),
+      query: (_state, scope) => readTxn(parts, command, scope),
     });
   }
 
@@ -145,13 +146,6 @@ export class Store implements KeyValues, Leases {
 
   list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
     const parts = this.#parts;
-    const counted = async (page: KeyListing, context: RequestContext): Promise<KeyListing> => {
-      const { encoded, entries, next, revision } = page;
-      const rest = next && { from: next, to: range.to };
-      const [at, isAnew] = [options.revision ?? revision, options.counts === "anew"];
-      const count = rest ? await parts.longReads.count(rest, at, context, isAnew) : 0;
-      return { ...page, count: (encoded?.keys ?? entries.length) + count };
-    };
     return this.#read(options, {
       required: [onKeys("read", range)],
       // A list of one present key is as short as a `get`. Each blocking query on a prefix reads two.
@@ -161,9 +155,23 @@ export class Store implements KeyValues, Leases {
         const check = (): void => this.#checkWanted(context);
         const find = (): KeyListing | Promise<KeyListing> =>
           readPage(parts, range, limit, options, { check, guard });
-        const page = this.#oldValues?.list(range, options, check, find) ?? find();
-        if (options.counts === undefined) return page;
-        return Promise.resolve(page).then((found) => counted(found, context));
+        return this.#oldValues?.list(range, options, check, find) ?? find();
+      },
+    });
+  }
+
+  count(range: KeyRange, options: CountOptions = {}): Promise<KeyCount> {
+    return this.#read(options, {
+      required: [onKeys("read", range)],
+      workClass: "long",
+      validate: () => checkRange(range),
+      query: async (state, scope) => {
+        const revision = currentRevision(state);
+        const at = options.revision ?? revision;
+        return {
+          count: await this.#parts.longReads.count(range, at, scope, options.isAnew),
+          revision,
+        };
       },
     });
   }

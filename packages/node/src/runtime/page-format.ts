@@ -15,7 +15,43 @@ export interface PageFormat<Argument, Result> extends Loadable {
   ) => Result;
 }
 
-export interface PageEncoding<Argument = never, Result = unknown> {
-  readonly format: PageFormat<Argument, Result>;
-  readonly argument: unknown;
+/** A format in which the bytes of a record depend on nothing else, so a member can keep them. Its name is unique. */
+export interface RowFormat extends Loadable {
+  readonly run: (entries: readonly KeyEntry[]) => EncodedRows;
+}
+
+export interface EncodedRows {
+  readonly bytes: Uint8Array;
+  /** Where the bytes of each record end. */
+  readonly ends: readonly number[];
+}
+
+/** A page of a list in a {@link RowFormat}. */
+export interface RowPage {
+  readonly bytes: Uint8Array;
+  readonly lastKey: Uint8Array | undefined;
+  /** The latest revision of any key; 0 if there is none. */
+  readonly newest: number;
+}
+
+export type PageEncoding<Page = unknown> =
+  | { readonly format: PageFormat<never, Page>; readonly argument: unknown }
+  | (RowPage extends Page ? RowFormat : never);
+
+export function emptyPage<Page>(encoding: PageEncoding<Page>): Page {
+  if ("format" in encoding) return encoding.format.run([], encoding.argument as never, []);
+  return { bytes: new Uint8Array(0), lastKey: undefined, newest: 0 } satisfies RowPage as Page;
+}
+
+/** For a format that has a text for each record. */
+export function textRows(texts: readonly string[]): EncodedRows {
+  const whole = texts.join("");
+  const bytes = Buffer.from(whole);
+  const isAscii = bytes.length === whole.length;
+  let end = 0;
+  const ends = texts.map((text) => {
+    end += isAscii ? text.length : Buffer.byteLength(text);
+    return end;
+  });
+  return { bytes, ends };
 }

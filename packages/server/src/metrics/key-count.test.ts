@@ -6,9 +6,9 @@ test("scrapes share a count of the keys, and counts take a hundredth of the time
   let [nowMs, count] = [0, 0];
   t.mock.method(performance, "now", () => nowMs);
   const samples = keyCounter({
-    async list() {
+    async count() {
       nowMs += 50;
-      return { entries: [], next: undefined, revision: 1, count: ++count };
+      return { revision: 1, count: ++count };
     },
   });
   const read = async () => (await samples())[0]?.value;

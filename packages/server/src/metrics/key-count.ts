@@ -12,17 +12,16 @@ const REST_MS_MAX = 300_000;
  * Returns the reader of the number of keys, which has no sample before the first count. K126 updates a count
  * from the events since the last one, but scans again after very many writes. So counts have pauses between them.
  */
-export function keyCounter(service: Pick<KeyValues, "list">): () => Promise<Sample[]> {
+export function keyCounter(service: Pick<KeyValues, "count">): () => Promise<Sample[]> {
   let keys: number | undefined;
   let nextMs = 0;
   let counting: Promise<void> | undefined;
   async function count(): Promise<void> {
     const beganMs = performance.now();
-    const options = { consistency: "local", keysOnly: true, counts: true } as const;
-    const listing = await service
-      .list({ from: new Uint8Array(0), to: undefined }, 1, options)
+    const found = await service
+      .count({ from: new Uint8Array(0), to: undefined }, { consistency: "local" })
       .catch(() => undefined);
-    keys = listing?.count ?? keys;
+    keys = found?.count ?? keys;
     const nowMs = performance.now();
     nextMs = nowMs + Math.min(REST_MS_MAX, REST_FACTOR * (nowMs - beganMs));
     counting = undefined;

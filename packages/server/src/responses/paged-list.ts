@@ -2,6 +2,7 @@ import { LIST_LIMIT_MAX } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { compareBytes } from "@caucus/kv";
 import {
+  emptyPage,
   type KeyListing,
   type KeyRange,
   type KeyValues,
@@ -20,7 +21,7 @@ export interface ListSource<Page> {
   readonly bytesMax?: number;
   readonly options: ListOptions;
   /** Without one, a page is the array of its entries. */
-  readonly encoding?: PageEncoding<never, Page> | undefined;
+  readonly encoding?: PageEncoding<Page> | undefined;
 }
 
 /** For a read after the barrier: this node has the revision, so no other node needs to be asked. */
@@ -73,7 +74,7 @@ export class PagedList<Page> {
    * Otherwise it begins again at a later revision, although its source may have read a part.
    */
   async small(): Promise<Page | undefined> {
-    const page = await this.#read(SMALL_PAGE_KEYS, { pageSize: "small", keysMin: this.#limit });
+    const page = await this.#read(LIST_LIMIT_MAX, { pageSize: "small", keysMin: this.#limit });
     if (this.isDone) return page;
     [this.next, this.keys, this.#bytes, this.#isBegun] = [this.#source.range.from, 0, 0, false];
     return undefined;
@@ -127,22 +128,12 @@ export class PagedList<Page> {
   }
 
   /** A further pass over what is left of this list, whose format needs only the sizes of the values. */
-  heads<Other>(encoding: PageEncoding<never, Other>): PagedList<Other> {
+  heads<Other>(encoding: PageEncoding<Other>): PagedList<Other> {
     const options = { ...this.#options, revision: this.revision, keysOnly: true };
     const limit = this.#limit - this.keys;
     const heads = new PagedList({ ...this.#source, options, limit, encoding }, this.#memory);
     heads.next = this.next;
     return heads;
-  }
-
-  /**
-   * The number of keys from `next` to the end of the range, whatever the limit. No view helps it.
-   * With `isAnew`, neither does what the node remembers of earlier counts.
-   */
-  async countRest(isAnew = false): Promise<number> {
-    if (this.next === undefined) return 0;
-    const options = { keysOnly: true, counts: isAnew ? "anew" : true, view: undefined } as const;
-    return (await this.#list(this.next, 1, options)).count as number;
   }
 
   /** The first page comes in an array, so that the generator does not keep it in memory. */
@@ -161,7 +152,7 @@ export class PagedList<Page> {
     if (this.#isNextDead && this.isDone) await this.#skipDeadKeys();
     if (encoded !== undefined || encoding === undefined) return (encoded?.page ?? entries) as Page;
     // A list of which the caller may read nothing is not asked of the node.
-    return encoding.format.run([], encoding.argument as never, []);
+    return emptyPage(encoding);
   }
 
   /** E41: a page can end at a key that did not exist at the revision, and no other key need follow. */

@@ -9,6 +9,7 @@ import { RANGE_LOCK, RangeDraw } from "../../raft/slices/range-draw.ts";
 import type { NodesCluster } from "../node-machine.ts";
 import type { NodeProcess } from "../node-process.ts";
 import { HeldDeletionTrial } from "./held-deletion-trial.ts";
+import { listInPages } from "./lister.ts";
 import {
   countOf,
   getOf,
@@ -107,6 +108,12 @@ export class RangeClients {
       void this.#repeat(requests, (process) => this.#write(requests, process, writer));
       void this.#repeat(requests, (process) => this.#read(requests, process, writer));
     }
+    const dice = new Dice(this.#world.options.seed, "lister");
+    let own: NodeProcess | undefined;
+    void this.#repeat(requests, (process) => {
+      if (own === undefined || !requests.processes().includes(own)) own = process;
+      return listInPages(requests, own, dice);
+    });
     return requests;
   }
 

@@ -37,11 +37,36 @@ export function listOf(range: KeyRange): RangeRead {
   };
 }
 
+/** The first keys of a range, and the key after them. */
+export function pageOf(
+  range: KeyRange,
+  limit: number,
+  seen: (next: Uint8Array | undefined) => void,
+): RangeRead {
+  return {
+    name: `a page of ${limit} from ${keyText(range.from)}`,
+    async ask(service, options) {
+      const { entries, next, revision } = await service.list(range, limit, options);
+      seen(next);
+      const { found } = readingOf(range, entries, revision);
+      const wanted = (records: KeyRecords): string => {
+        const all = [...recordsIn(records, range)];
+        return `${textOf(new Map(all.slice(0, limit)))} before ${all[limit]?.[0]}`;
+      };
+      return {
+        revision: options.revision ?? revision,
+        found: `${found} before ${next && keyText(next)}`,
+        wanted,
+      };
+    },
+  };
+}
+
 export function countOf(range: KeyRange): RangeRead {
   return {
     name: `a count from ${keyText(range.from)}`,
     async ask(service, options) {
-      const { count, revision } = await service.list(range, 1, { ...options, counts: true });
+      const { count, revision } = await service.count(range, options);
       const wanted = (records: KeyRecords): string => `${recordsIn(records, range).size}`;
       return { revision: options.revision ?? revision, found: `${count}`, wanted };
     },

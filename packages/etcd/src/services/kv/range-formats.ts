@@ -1,6 +1,6 @@
 /** The pages of a range as the field `kvs` of a RangeResponse. Reader threads load this module. */
-import type { PageFormat } from "@caucus/node";
-import { encodeKeyValues, keyValueSize, nestedSize } from "../key-value-writer.ts";
+import type { PageFormat, RowFormat } from "@caucus/node";
+import { keyValueRows, keyValueSize, nestedSize } from "../key-value-writer.ts";
 
 /** The number of that field. */
 export const KVS = 2;
@@ -11,20 +11,13 @@ export interface MeasuredPage {
   readonly lastKey: Uint8Array | undefined;
 }
 
-export interface RangePage extends Pick<MeasuredPage, "lastKey"> {
-  readonly bytes: Uint8Array;
-}
-
-export const RANGE_PAGE: PageFormat<undefined, RangePage> = {
+export const ETCD_KVS: RowFormat = {
   module: import.meta.url,
-  name: "RANGE_PAGE",
-  run: (entries) => ({
-    bytes: encodeKeyValues(KVS, entries),
-    lastKey: copyOf(entries.at(-1)?.key),
-  }),
+  name: "ETCD_KVS",
+  run: (entries) => keyValueRows(KVS, entries),
 };
 
-/** The length that `RANGE_PAGE` will have. The argument says whether that has the values. */
+/** The length that `ETCD_KVS` will have. The argument says whether that has the values. */
 export const RANGE_LENGTH: PageFormat<boolean, MeasuredPage> = {
   module: import.meta.url,
   name: "RANGE_LENGTH",

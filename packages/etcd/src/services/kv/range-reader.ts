@@ -2,7 +2,7 @@
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { CaucusError, latin1, putNewest } from "@caucus/base";
 import { type KeyEntry, keyAfter, onKeys, rangeOf } from "@caucus/kv";
-import type { ListOptions } from "@caucus/node";
+import type { ListOptions, RowPage } from "@caucus/node";
 import { type Built, type ListSource, PagedList, type ResponseMemory } from "@caucus/server";
 import { type Encoded, sizeOf } from "../../calls/exchange.ts";
 import { type CallContext, encode } from "../../calls/method.ts";
@@ -15,7 +15,7 @@ import {
 } from "../../generated/rpc_pb.ts";
 import { encodeKeyValues, writeField } from "../key-value-writer.ts";
 import type { ServiceParts } from "../service-parts.ts";
-import { KVS, RANGE_LENGTH, RANGE_PAGE, type RangePage } from "./range-formats.ts";
+import { ETCD_KVS, KVS, RANGE_LENGTH } from "./range-formats.ts";
 import { RangeQuery } from "./range-query.ts";
 import { chooseKeys, tooLarge } from "./sorted-range.ts";
 
@@ -28,8 +28,6 @@ const MESSAGE_BYTES_MAX: number = 2 ** 31 - 1;
 
 /** How many counts are remembered. Each belongs to a list that a client is paging through. */
 const COUNTS_MAX = 1_000;
-
-const AS_PAGES = { format: RANGE_PAGE, argument: undefined };
 
 interface Reading {
   readonly query: RangeQuery;
@@ -109,11 +107,11 @@ export class RangeReader {
       const entries = await list.small();
       return entries === undefined ? list.latest : this.#whole(query, entries, list.latest);
     }
-    const list = new PagedList(pagesOf(reading));
     if (query.isCountOnly) {
-      const count = await list.countRest();
-      return [this.#header(list), endOf(count, false)];
+      const { count, revision } = await call.caller.keyValues.count(keys, options);
+      return [this.#header({ latest: revision }), endOf(count, false)];
     }
+    const list = new PagedList(pagesOf(reading));
     const page = await list.small();
     if (page === undefined) return list.latest;
     return [this.#header(list), page.bytes, await this.#end(reading, list, page.lastKey)];
@@ -163,8 +161,8 @@ export class RangeReader {
 
   async *#chunks(
     reading: Reading,
-    list: PagedList<RangePage>,
-    pages: AsyncIterable<RangePage>,
+    list: PagedList<RowPage>,
+    pages: AsyncIterable<RowPage>,
   ): AsyncGenerator<Uint8Array> {
     for await (const { bytes, lastKey } of pages) {
       if (list.isDone)
@@ -183,7 +181,7 @@ export class RangeReader {
    * all later events again.
    */
   async #end(
-    { query }: Reading,
+    { call, options, query }: Reading,
     list: PagedList<unknown>,
     lastKey: Uint8Array | undefined,
     earlierKeys = 0,
@@ -193,11 +191,23 @@ export class RangeReader {
     const { from, to } = rangeOf(query.keys);
     const nameOf = (first: Uint8Array): string =>
       `${list.revision} ${first.length} ${latin1(first)}${to ? `<${latin1(to)}` : ""}`;
-    let count = this.#counts.get(nameOf(from)) ?? taken + (await list.countRest());
+    const rest = { from: list.next, to };
+    const countAll = async (isAnew: boolean): Promise<number> => {
+      const { context, timeoutMs } = options;
+      const asked = {
+        consistency: "local",
+        revision: list.revision,
+        context,
+        timeoutMs,
+        isAnew,
+      } as const;
+      return taken + (await call.caller.keyValues.count(rest, asked)).count;
+    };
+    let count = this.#counts.get(nameOf(from)) ?? (await countAll(false));
     if (count <= taken) {
       // The scan has found a further key, so nothing that is remembered of counts can be trusted.
       this.#counts.clear();
-      count = taken + (await list.countRest(true));
+      count = await countAll(true);
     }
     if (lastKey) putNewest(this.#counts, nameOf(keyAfter(lastKey)), count - taken, COUNTS_MAX);
     return endOf(count, true);
@@ -220,9 +230,9 @@ function entriesOf({ call, options, query }: Reading): ListSource<readonly KeyEn
   return { keyValues: call.caller.keyValues, range: rangeOf(query.keys), options };
 }
 
-function pagesOf({ call, options, query: { keys, limit } }: Reading): ListSource<RangePage> {
+function pagesOf({ call, options, query: { keys, limit } }: Reading): ListSource<RowPage> {
   const { keyValues } = call.caller;
-  return { keyValues, range: rangeOf(keys), options, limit, encoding: AS_PAGES };
+  return { keyValues, range: rangeOf(keys), options, limit, encoding: ETCD_KVS };
 }
 
 /** If the client has asked for no revision, a compaction that overtakes the count is not its fault. */

@@ -1,5 +1,6 @@
 /** Turns the transactions of etcd into those of the state, and their results into answers. */
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { WireType } from "@bufbuild/protobuf/wire";
 import { assert } from "@caucus/base";
 import type {
   BranchResult,
@@ -16,11 +17,14 @@ import {
   Compare_CompareTarget,
   type DeleteRangeRequest,
   type PutRequest,
+  RangeResponseSchema,
   type RequestOp,
   ResponseOpSchema,
   type TxnRequest,
 } from "../../generated/rpc_pb.ts";
+import { encodeKeyValues } from "../key-value-writer.ts";
 import { keyValueOf, leaseOf, numberOf, selectionOf } from "../keys.ts";
+import { KVS } from "./range-formats.ts";
 import { RangeQuery } from "./range-query.ts";
 
 type Response = MessageInitShape<typeof ResponseOpSchema>;
@@ -155,8 +159,12 @@ export function responsesOf(request: TxnRequest, result: BranchResult, made: num
         assert(asked?.case === "requestRange", "results must follow their operations");
         const query = new RangeQuery(asked.value);
         const { count, entries, more } = query.answerOf(each.entries, each.count);
-        const kvs = entries.map(keyValueOf);
-        return { response: { case: "responseRange", value: { header, kvs, count, more } } };
+        const value = create(RangeResponseSchema, { header, count, more });
+        // The library would take longer for each record than the whole read. It writes the first tag itself.
+        const data = encodeKeyValues(KVS, entries).subarray(1);
+        if (entries.length > 0)
+          value.$unknown = [{ no: KVS, wireType: WireType.LengthDelimited, data }];
+        return { response: { case: "responseRange", value } };
       }
       const previous = each.previous.map(keyValueOf);
       if (each.kind === "put") {

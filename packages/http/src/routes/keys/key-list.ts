@@ -8,6 +8,7 @@ import {
   LIST_BYTES_MAX,
   type ListOptions,
   onKeys,
+  type RowPage,
 } from "@caucus/node";
 import {
   type ListSource,
@@ -31,11 +32,10 @@ import type { FastifyReply } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
 import { readOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { JSON_PAGE } from "./record-json.ts";
+import { JSON_ITEMS, JSON_LINES } from "./record-json.ts";
 
 const JSON_TYPE = "application/json; charset=utf-8";
 const BODY_START: Uint8Array = Buffer.from('{"entries":[');
-const COMMA = 0x2c;
 
 export function registerKeyList(app: TypedApp, server: Server): void {
   app.get("/api/kv", { ...ON_KEY, schema: listSchema }, async (request, reply) => {
@@ -56,15 +56,15 @@ export function registerKeyList(app: TypedApp, server: Server): void {
       keysOnly: query.keys_only === "true",
     };
     const { keyValues } = caller;
-    const encoding = { format: JSON_PAGE, argument: isStream ? "lines" : "array" };
+    const encoding = isStream ? JSON_LINES : JSON_ITEMS;
     if (isStream) await streamList(reply, server, { keyValues, range, options, encoding });
     else if (!isCounted)
       await sendPage(reply, server, { keyValues, range, options, encoding, limit });
     else {
-      const list = new PagedList({ keyValues, range, options });
-      const count = await list.countRest();
-      reply.header(REVISION_HEADER, list.latest).type("application/json");
-      return { entries: [], more: false, revision: list.revision, count } satisfies ListBody;
+      const { count, revision: latest } = await keyValues.count(range, options);
+      const { revision = latest } = options;
+      reply.header(REVISION_HEADER, latest).type("application/json");
+      return { entries: [], more: false, revision, count } satisfies ListBody;
     }
     return reply;
   });
@@ -73,7 +73,7 @@ export function registerKeyList(app: TypedApp, server: Server): void {
 async function sendPage(
   reply: FastifyReply,
   server: Server,
-  source: ListSource<Uint8Array>,
+  source: ListSource<RowPage>,
 ): Promise<void> {
   const { context, url } = reply.request;
   const first = new PagedList(source);
@@ -82,7 +82,7 @@ async function sendPage(
     return void reply
       .header(REVISION_HEADER, first.latest)
       .type(JSON_TYPE)
-      .send(Buffer.concat([BODY_START, small.subarray(1, -1), endOf(first)]));
+      .send(Buffer.concat([BODY_START, small.bytes.subarray(1), endOf(first)]));
   const response = await server.longResponses.get(context, {
     permissions: [onKeys("read", source.range)],
     name: url,
@@ -96,29 +96,29 @@ async function sendPage(
   sendLong(reply.header(REVISION_HEADER, response.built.revision).type(JSON_TYPE), response);
 }
 
-/** A `ListBody`, from pages that are arrays of its entries. */
+/** A `ListBody`, from pages of its entries. */
 async function* bodyOf(
-  list: PagedList<Uint8Array>,
-  pages: AsyncIterable<Uint8Array>,
+  list: PagedList<RowPage>,
+  pages: AsyncIterable<RowPage>,
 ): AsyncGenerator<Uint8Array> {
   yield BODY_START;
   let skipped = 1;
-  for await (const page of pages) {
-    if (page.length === "[]".length) continue;
-    yield page.fill(COMMA, 0, 1).subarray(skipped, -1);
+  for await (const { bytes } of pages) {
+    if (bytes.length === 0) continue;
+    yield bytes.subarray(skipped);
     skipped = 0;
   }
   yield endOf(list);
 }
 
-function endOf({ next, revision }: PagedList<Uint8Array>): Uint8Array {
+function endOf({ next, revision }: PagedList<RowPage>): Uint8Array {
   return Buffer.from(`],"more":${next !== undefined},"revision":${revision}}`);
 }
 
 async function streamList(
   reply: FastifyReply,
   server: Server,
-  source: ListSource<Uint8Array>,
+  source: ListSource<RowPage>,
 ): Promise<void> {
   const { keyValues, options, range } = source;
   // This is the read barrier, and it keeps those without the right from waiting for memory.
@@ -129,12 +129,16 @@ async function streamList(
     isStream: true,
     async build(memory) {
       const list = new PagedList(source, memory);
-      const pieces = await memory.gather(await list.pages(), 0);
+      const pieces = await memory.gather(linesOf(await list.pages()), 0);
       return { revision: list.latest, ...pieces };
     },
   });
   const body = streamOfLines(context, response);
   void reply.header(REVISION_HEADER, response.built.revision).type(NDJSON_TYPE).send(body);
+}
+
+async function* linesOf(pages: AsyncIterable<RowPage>): AsyncGenerator<Uint8Array> {
+  for await (const { bytes } of pages) yield bytes;
 }
 
 /** The keys that meet all of `prefix`, `from`, `to` and `after`. */

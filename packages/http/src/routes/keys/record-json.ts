@@ -1,7 +1,8 @@
 /** Records as our API shows them. Reader threads load this module. */
 import { isUtf8 } from "node:buffer";
 import type { ListEntryBody, RecordBody, StoredBody } from "@caucus/api";
-import type { KeyEntry, KeyRecord, PageFormat } from "@caucus/node";
+import type { KeyEntry, KeyRecord } from "@caucus/node";
+import { type RowFormat, textRows } from "@caucus/node/page-format";
 
 /** Bytes in a form that JSON can hold: text if they are valid UTF-8, else base64. */
 export interface TextOrBase64 {
@@ -44,15 +45,17 @@ export function storedBody(key: string, record: KeyRecord): StoredBody {
   return { key, value, encoding, create_revision, mod_revision, version };
 }
 
-/** The entries of a page, as one JSON array or as a line for each. */
-export const JSON_PAGE: PageFormat<"array" | "lines", Uint8Array> = {
+/** The items of a JSON array, each after its comma. */
+export const JSON_ITEMS: RowFormat = {
   module: import.meta.url,
-  name: "JSON_PAGE",
-  run(entries, style) {
-    const bodies = entries.map(entryBody);
-    if (style === "array") return Buffer.from(JSON.stringify(bodies));
-    return Buffer.from(bodies.map((body) => `${JSON.stringify(body)}\n`).join(""));
-  },
+  name: "JSON_ITEMS",
+  run: (entries) => textRows(entries.map((entry) => `,${JSON.stringify(entryBody(entry))}`)),
+};
+
+export const JSON_LINES: RowFormat = {
+  module: import.meta.url,
+  name: "JSON_LINES",
+  run: (entries) => textRows(entries.map((entry) => `${JSON.stringify(entryBody(entry))}\n`)),
 };
 
 function entryBody({ key, record }: KeyEntry): ListEntryBody {

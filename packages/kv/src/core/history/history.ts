@@ -53,14 +53,21 @@ export function getRecordAt(
   key: Uint8Array,
   revision: number,
 ): KeyRecord | undefined {
+  const stored = getStoredAt(state, key, revision);
+  return stored === undefined ? undefined : completeRecord(state, key, stored);
+}
+
+/** Like {@link getRecordAt}, but does not read a large value. */
+export function getStoredAt(
+  state: StateReader,
+  key: Uint8Array,
+  revision: number,
+): StoredRecord | undefined {
   const reader = readerAt(state, revision);
   const bytes = reader.get(dataKey(key));
   const current = bytes === undefined ? undefined : decodeStoredRecord(bytes);
-  if (current !== undefined && current.modRevision <= revision) {
-    return completeRecord(reader, key, current);
-  }
-  const stored = endedAfter(reader, key, revision);
-  return stored === undefined ? undefined : completeRecord(reader, key, stored);
+  if (current !== undefined && current.modRevision <= revision) return current;
+  return endedAfter(reader, key, revision);
 }
 
 /** Returns the record that a key had at `revision`, if that has since been replaced or deleted. */

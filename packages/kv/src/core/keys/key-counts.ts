@@ -92,8 +92,8 @@ export class KeyCounts {
       const found = tally(this.#state, { from: bounds.from, to: bounds.to, limit });
       const isFull = found.count === limit;
       const next = isFull ? keyAfter(userKey(found.last as Uint8Array)) : to;
-      if (areSegmentsCurrent && (isFull || isWhole))
-        this.#segments.set({ from, to: next }, found.count);
+      // The ends of a range become borders too, because most ranges are counted again.
+      if (areSegmentsCurrent) this.#segments.set({ from, to: next }, found.count);
       return { count: count + found.count, next: isBefore(next, end) ? next : undefined };
     }
     return { count, next: undefined };

@@ -35,10 +35,15 @@ export class KeySegments {
     if (count !== undefined) this.#counts[at] = count + by;
   }
 
-  /** Makes a segment of a range that lies within one. The rest of that one loses its count. */
+  /** Makes a segment of a range that lies within one. If the rest is in two parts, it loses its count. */
   set({ from, to }: KeyRange, count: number): void {
+    const [first, segments] = [this.#placeOf(from), this.#starts.length];
+    const whole = this.#counts[first];
     if (to !== undefined) this.#split(to);
-    this.#counts[this.#split(from)] = count;
+    const at = this.#split(from);
+    this.#counts[at] = count;
+    if (whole !== undefined && this.#starts.length === segments + 1)
+      this.#counts[at === first ? first + 1 : first] = whole - count;
     const segmentsMax = Math.min(THRESHOLDS.keySegmentsMax, MEMORY.keyCounts / SEGMENT_BYTES);
     if (this.#starts.length > segmentsMax) this.#joinPairs();
   }

@@ -1,0 +1,306 @@
+/**
+ * N360: keeps the ranges that are read in memory, in the bytes that were asked for. No write does anything for it:
+ * a read first follows the events since the last one (docs/design/pages.md).
+ */
+import { latin1, MEMORY, partitionPoint } from "@caucus/base";
+import {
+  completeRecord,
+  type EventPlace,
+  getStoredAt,
+  type KeyEntry,
+  type KeyRange,
+  type ListQuery,
+  oldestRevision,
+  readCounters,
+  readEvents,
+  type StateReader,
+  THRESHOLDS,
+  withoutValue,
+} from "@caucus/kv";
+import type { RowFormat } from "../runtime/page-format.ts";
+import {
+  type Change,
+  changeBytes,
+  cutOf,
+  END,
+  keyOf,
+  type Page,
+  type Span,
+  spanOf,
+} from "./page.ts";
+import { PageTable } from "./page-table.ts";
+import { RangeSizes } from "./range-sizes.ts";
+import { type Cut, type Rows, rowsOf } from "./rows.ts";
+
+/** The bytes in which records are wanted. Each form has pages of its own. */
+export interface Form {
+  readonly name: string;
+  readonly format: RowFormat;
+  readonly keysOnly: boolean;
+}
+
+export function formOf(format: RowFormat, keysOnly = false): Form {
+  return { name: keysOnly ? `${format.name}-keys` : format.name, format, keysOnly };
+}
+
+/** As for `findPage`. */
+export interface RowsQuery extends ListQuery {
+  readonly bytesMax: number;
+  readonly isStrict?: boolean | undefined;
+}
+
+/** What `findPage` would find. */
+export interface FoundRows {
+  readonly cuts: readonly Cut[];
+  readonly keys: number;
+  /** Of the keys and the values that were asked for. */
+  readonly bytes: number;
+  readonly next: Uint8Array | undefined;
+  readonly nextBytes: number;
+}
+
+export interface PassedPage {
+  readonly keys: number;
+  readonly bytes: number;
+  /** The least key from which its client may go on; undefined at the end of the range. */
+  readonly after: Uint8Array | undefined;
+}
+
+/** Keeps the rows that the database had at `revision`, from the start of the range up to `next`. */
+export type Keep = (rows: Rows, revision: number, next: Uint8Array | undefined) => void;
+
+/** Parts of the events that one scan reads. */
+const SCAN_PARTS = 32;
+/** The recent changes get this fraction of the budget. */
+const RECENT_SHARE: number = 1 / 64;
+/** About what the index takes for each key. */
+const KEY_BYTES = 100;
+
+export class KeyPages {
+  readonly #state: StateReader;
+  readonly #history: () => unknown;
+  #table = new PageTable();
+  #sizes = new RangeSizes();
+  /** The history, and the last open deletion, that the pages have seen. */
+  #owner: unknown;
+  #deletion = 0;
+  /** The pages have been told of all events before this place. */
+  #followed: EventPlace = { revision: 0, part: 0 };
+  /** The events that were followed since the pages last were up to date. */
+  #backlog = 0;
+  /** All followed changes after `#recentSince`, for rows that arrive from an earlier revision. */
+  #recent: Change[] = [];
+  #recentSince = 0;
+  #recentBytes = 0;
+
+  /** `state` may change in any way that continues its history, for as long as `history` returns the same. */
+  constructor(state: StateReader, history: () => unknown) {
+    this.#state = state;
+    this.#history = history;
+  }
+
+  get bytes(): number {
+    return this.#table.bytes + this.#recentBytes;
+  }
+
+  /** Undefined if the database must be read. Check `revisionProblem` and `checkPassed` first. */
+  find(form: Form, query: RowsQuery, revision: number): FoundRows | undefined {
+    const found = this.#follow() ? this.#find(form, query, spanOf(query), revision) : undefined;
+    this.#shrink();
+    return found;
+  }
+
+  /** Call this before reading the database. Undefined if what it has is not wanted here. */
+  keeperOf({ name }: Form, range: KeyRange): Keep | undefined {
+    const [span, table] = [spanOf(range), this.#table];
+    const admission = this.#sizes.admission(name, span, budgetBytes());
+    if (admission === "none") return undefined;
+    return (rows, revision, next) => {
+      if (!this.#follow() || table !== this.#table || revision < this.#recentSince) return;
+      const loaded = { from: span.from, to: next ? latin1(next) : span.to };
+      this.#keep(name, loaded, rows, revision, admission === "proven");
+      this.#shrink();
+    };
+  }
+
+  /** Call this with each page that was read, from here or from the database. `bytes` are those of its form. */
+  passed({ name }: Form, range: KeyRange, { after, bytes, keys }: PassedPage): void {
+    if (keys === 0) return;
+    const [reached, size] = [after ? latin1(after) : END, bytes + KEY_BYTES * keys];
+    const tooLarge = this.#sizes.note(name, spanOf(range), reached, size, budgetBytes());
+    if (tooLarge === undefined) return;
+    for (const page of this.#table.within(name, tooLarge))
+      if (!this.#table.isProven(page)) this.#table.drop(page);
+  }
+
+  /** Counts the keys from the start of the range for as far as pages reach. `rest` is what they leave. */
+  count(
+    range: KeyRange,
+    revision: number,
+  ): { readonly count: number; readonly rest: KeyRange | undefined } {
+    const span = spanOf(range);
+    let [count, reached] = [0, span.from];
+    for (const form of this.#follow() ? this.#table.forms : []) {
+      for (const page of this.#table.within(form, { from: reached, to: span.to })) {
+        if (page.from > reached || page.since > revision) break;
+        count += page.count({ from: reached, to: span.to }, revision);
+        reached = page.to;
+      }
+    }
+    this.#shrink();
+    return { count, rest: reached < span.to ? { from: keyOf(reached), to: range.to } : undefined };
+  }
+
+  clear(): void {
+    const { deletion, revision } = readCounters(this.#state);
+    [this.#table, this.#sizes] = [new PageTable(), new RangeSizes()];
+    [this.#owner, this.#deletion] = [this.#history(), deletion?.revision ?? 0];
+    this.#followed = { revision: revision + 1, part: 0 };
+    [this.#recent, this.#recentSince, this.#recentBytes, this.#backlog] = [[], revision, 0, 0];
+  }
+
+  #find(form: Form, query: RowsQuery, span: Span, revision: number): FoundRows | undefined {
+    const { bytesMax, isStrict = false, limit } = query;
+    const cuts: Cut[] = [];
+    const effort = { ...THRESHOLDS.page.patchMax };
+    let [keys, bytes] = [0, 0];
+    const isFull = (size: number): boolean =>
+      keys === limit || (bytes + size > bytesMax && (isStrict || keys > 0));
+    for (let from = span.from; from < span.to; ) {
+      const page = this.#table.around(form.name, from);
+      const rows = page && this.#rowsAt(form, page, revision, effort);
+      if (page === undefined || rows === undefined) {
+        // Pages end at a key that existed then. If it still does, and would not fit, the answer is complete.
+        const next = keyOf(from);
+        const stored = keys > 0 ? getStoredAt(this.#state, next, revision) : undefined;
+        const nextBytes = next.length + (form.keysOnly ? 0 : (stored?.valueBytes ?? 0));
+        return stored && isFull(nextBytes) ? { cuts, keys, bytes, next, nextBytes } : undefined;
+      }
+      const { end, start } = cutOf(rows, { from, to: span.to });
+      for (let at = start; at < end; at++) {
+        const key = rows.keys[at] as string;
+        const nextBytes = key.length + (form.keysOnly ? 0 : (rows.valueBytes[at] as number));
+        if (isFull(nextBytes))
+          return {
+            cuts: [...cuts, { rows, start, end: at }],
+            keys,
+            bytes,
+            next: keyOf(key),
+            nextBytes,
+          };
+        keys++;
+        bytes += nextBytes;
+      }
+      cuts.push({ rows, start, end });
+      from = page.to;
+    }
+    return { cuts, keys, bytes, next: undefined, nextBytes: 0 };
+  }
+
+  /** Reads the keys again that have changed. Undefined if that takes more than is left of `effort`. */
+  #rowsAt(
+    form: Form,
+    page: Page,
+    revision: number,
+    effort: { keys: number; bytes: number },
+  ): Rows | undefined {
+    if (revision < page.since) return undefined;
+    const changes = page.changesUntil(revision);
+    if (changes.length === 0) {
+      this.#table.touch(form.name, page);
+      return page.rows;
+    }
+    const changed = [...new Set(changes.map(({ key }) => key))].sort();
+    effort.keys -= changed.length;
+    if (effort.keys < 0) return undefined;
+    const [entries, valueBytes]: [KeyEntry[], number[]] = [[], []];
+    for (const key of changed.map(keyOf)) {
+      const stored = getStoredAt(this.#state, key, revision);
+      if (stored === undefined) continue;
+      if (!form.keysOnly) effort.bytes -= stored.valueBytes;
+      if (effort.bytes < 0) return undefined;
+      entries.push({
+        key,
+        record: form.keysOnly ? withoutValue(stored) : completeRecord(this.#state, key, stored),
+      });
+      valueBytes.push(stored.valueBytes);
+    }
+    const rows = page.patched(changed, rowsOf(form.format.run(entries), entries, valueBytes));
+    if (revision > page.revision) this.#table.renew(form.name, page, rows, revision);
+    return rows;
+  }
+
+  /** Fills the gaps between the pages of the span, after dropping those that the rows are newer than. */
+  #keep(form: string, span: Span, rows: Rows, revision: number, isProven: boolean): void {
+    const changes = this.#recent.slice(
+      partitionPoint(this.#recent, (change) => change.revision <= revision),
+    );
+    const loaded = {
+      rows,
+      revision,
+      since: revision,
+      changes: changes.filter(({ key }) => key >= span.from && key < span.to),
+    };
+    let { from } = span;
+    for (const page of this.#table.within(form, span)) {
+      const isOutdated = page.revision < revision && page.changesUntil(revision).length > 0;
+      if (isOutdated) this.#table.drop(page);
+      else {
+        this.#table.add(form, { from, to: page.from }, loaded, isProven);
+        from = page.to;
+      }
+    }
+    this.#table.add(form, { from, to: span.to }, loaded, isProven);
+  }
+
+  /** Takes one step towards the latest revision, and says whether the pages have reached it. */
+  #follow(): boolean {
+    const counters = readCounters(this.#state);
+    const { deletion, revision } = counters;
+    const { followEventsMax } = THRESHOLDS.page;
+    const behind = revision + 1 - this.#followed.revision;
+    // The events of an open deletion are incomplete, and a compaction takes those before it.
+    const isLost =
+      this.#owner !== this.#history() ||
+      (deletion !== undefined && deletion.revision !== this.#deletion) ||
+      this.#followed.revision <= oldestRevision(counters);
+    // Loading a key again costs about as much as following an event.
+    if (isLost || behind + this.#backlog > Math.max(followEventsMax, this.#table.keys))
+      this.clear();
+    for (let left = followEventsMax; this.#followed.revision <= revision; ) {
+      if (left <= 0) return false;
+      const parts = readEvents(this.#state, this.#followed, SCAN_PARTS);
+      for (const part of parts) {
+        for (const { key, kind, previousRevision } of part.events) {
+          const growth = Number(kind === "put") - Number(previousRevision !== 0);
+          this.#note({ key: latin1(key), revision: part.revision, growth });
+        }
+        left -= part.events.length;
+        this.#backlog += part.events.length;
+        this.#followed = { revision: part.revision, part: part.part + 1 };
+      }
+      if (parts.length < SCAN_PARTS) this.#followed = { revision: revision + 1, part: 0 };
+    }
+    this.#backlog = 0;
+    return true;
+  }
+
+  #note(change: Change): void {
+    this.#table.note(change);
+    this.#recent.push(change);
+    this.#recentBytes += changeBytes(change);
+    if (this.#recentBytes <= RECENT_SHARE * budgetBytes()) return;
+    for (const old of this.#recent.splice(0, (this.#recent.length + 1) >> 1)) {
+      this.#recentBytes -= changeBytes(old);
+      this.#recentSince = old.revision;
+    }
+  }
+
+  #shrink(): void {
+    this.#table.shrinkTo(budgetBytes() * (1 - RECENT_SHARE));
+  }
+}
+
+function budgetBytes(): number {
+  return THRESHOLDS.page.budgetBytes ?? MEMORY.pages;
+}

@@ -1,0 +1,165 @@
+/** The pages of all forms, in the order of their keys and within one budget. */
+import { partitionPoint } from "@caucus/base";
+import { THRESHOLDS } from "@caucus/kv";
+import { type Change, changeBytes, cutOf, Page, type Span } from "./page.ts";
+import { joinRows, type Rows } from "./rows.ts";
+
+/** What is known of rows that become pages; see {@link Page}. */
+export interface Loaded {
+  readonly rows: Rows;
+  readonly revision: number;
+  readonly since: number;
+  readonly changes: readonly Change[];
+}
+
+/** Pages in the order of their eviction, each with the name of its form. */
+class Queue {
+  readonly forms = new Map<Page, string>();
+  bytes = 0;
+}
+
+const NONE: readonly Page[] = [];
+
+/**
+ * N361: a new page is on probation until it is read again. Such pages are evicted first, and have half of the
+ * budget at most. So one pass over a large store leaves the pages that are read all day.
+ */
+export class PageTable {
+  /** The pages of a form never overlap. */
+  readonly #byForm = new Map<string, Page[]>();
+  readonly #probation = new Queue();
+  readonly #proven = new Queue();
+  keys = 0;
+
+  get bytes(): number {
+    return this.#probation.bytes + this.#proven.bytes;
+  }
+
+  get forms(): Iterable<string> {
+    return this.#byForm.keys();
+  }
+
+  /** The page that has the key in its span. */
+  around(form: string, key: string): Page | undefined {
+    const pages = this.#byForm.get(form) ?? NONE;
+    const page = pages[placeOf(pages, key)];
+    return page !== undefined && page.from <= key ? page : undefined;
+  }
+
+  /** The pages that overlap the span. */
+  within(form: string, { from, to }: Span): readonly Page[] {
+    const pages = this.#byForm.get(form) ?? NONE;
+    return pages.slice(
+      placeOf(pages, from),
+      partitionPoint(pages, (page) => page.from < to),
+    );
+  }
+
+  isProven(page: Page): boolean {
+    return this.#proven.forms.has(page);
+  }
+
+  touch(form: string, page: Page): void {
+    this.#dequeue(page);
+    this.#enqueue(this.#proven, form, page);
+  }
+
+  /** Cuts the loaded rows of a span that no page overlaps into pages. */
+  add(
+    form: string,
+    span: Span,
+    { changes, revision, rows, since }: Loaded,
+    isProven = false,
+  ): void {
+    const { bytesMax, keysMax } = THRESHOLDS.page;
+    const added: Page[] = [];
+    const last = cutOf(rows, span);
+    for (let { start } = last, { from } = span; from < span.to; ) {
+      const endBytes = (rows.ends[start - 1] ?? 0) + bytesMax;
+      let end = Math.min(start + 1, last.end);
+      while (end < Math.min(last.end, start + keysMax) && (rows.ends[end] as number) <= endBytes)
+        end++;
+      const to = end < last.end ? (rows.keys[end] as string) : span.to;
+      added.push(
+        new Page({ from, to }, joinRows([{ rows, start, end }]), revision, since, changes),
+      );
+      [start, from] = [end, to];
+    }
+    this.#insert(form, added, isProven);
+  }
+
+  /** Gives a page newer rows. One that has grown much is cut anew. */
+  renew(form: string, page: Page, rows: Rows, revision: number): void {
+    const { bytesMax, changesMax, keysMax } = THRESHOLDS.page;
+    const { changes } = page;
+    // The older half of a long log makes room, unless the page still needs it.
+    const since = Math.min(revision, changes.at(-1 - (changesMax >> 1))?.revision ?? page.since);
+    this.drop(page);
+    if (rows.keys.length > 2 * keysMax || rows.bytes.length > 2 * bytesMax)
+      this.add(form, page, { rows, revision, since, changes }, true);
+    else this.#insert(form, [new Page(page, rows, revision, since, changes)], true);
+  }
+
+  /** Tells the pages of a change. One that has had very many is cheaper to load again. */
+  note(change: Change): void {
+    for (const form of this.#byForm.keys()) {
+      const page = this.around(form, change.key);
+      if (page === undefined) continue;
+      page.changes.push(change);
+      page.heldBytes += changeBytes(change);
+      this.#queueOf(page).bytes += changeBytes(change);
+      if (page.changes.length > THRESHOLDS.page.changesMax) this.drop(page);
+    }
+  }
+
+  drop(page: Page): void {
+    const form = this.#dequeue(page);
+    const pages = this.#byForm.get(form) as Page[];
+    pages.splice(placeOf(pages, page.from), 1);
+    this.keys -= page.rows.keys.length;
+  }
+
+  shrinkTo(bytesMax: number): void {
+    for (const page of this.#probation.forms.keys()) {
+      if (this.bytes <= bytesMax && 2 * this.#probation.bytes <= bytesMax) break;
+      this.drop(page);
+    }
+    for (const page of this.#proven.forms.keys()) {
+      if (this.bytes <= bytesMax) break;
+      this.drop(page);
+    }
+  }
+
+  #insert(form: string, added: readonly Page[], isProven: boolean): void {
+    const pages = this.#byForm.get(form) ?? [];
+    this.#byForm.set(form, pages);
+    pages.splice(placeOf(pages, added[0]?.from ?? ""), 0, ...added);
+    for (const page of added) {
+      this.#enqueue(isProven ? this.#proven : this.#probation, form, page);
+      this.keys += page.rows.keys.length;
+    }
+  }
+
+  #queueOf(page: Page): Queue {
+    return this.isProven(page) ? this.#proven : this.#probation;
+  }
+
+  #enqueue(queue: Queue, form: string, page: Page): void {
+    queue.forms.set(page, form);
+    queue.bytes += page.heldBytes;
+  }
+
+  /** Returns the page's form. */
+  #dequeue(page: Page): string {
+    const queue = this.#queueOf(page);
+    const form = queue.forms.get(page) as string;
+    queue.forms.delete(page);
+    queue.bytes -= page.heldBytes;
+    return form;
+  }
+}
+
+/** The place of the first page that ends after the key. */
+function placeOf(pages: readonly Page[], key: string): number {
+  return partitionPoint(pages, ({ to }) => to <= key);
+}

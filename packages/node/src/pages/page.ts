@@ -1,0 +1,105 @@
+/** A span of keys as it was at one revision, with the changes that lead to its other revisions. */
+import { latin1, lowerBound } from "@caucus/base";
+import type { KeyRange } from "@caucus/kv";
+import { type Cut, joinRows, type Rows } from "./rows.ts";
+
+/** As text, like the keys of {@link Rows}. `to` is exclusive. */
+export interface Span {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Above every key. */
+export const END = "\u0100";
+
+export function spanOf({ from, to }: KeyRange): Span {
+  return { from: latin1(from), to: to === undefined ? END : latin1(to) };
+}
+
+export function keyOf(text: string): Uint8Array {
+  return Buffer.from(text, "latin1");
+}
+
+export interface Change {
+  readonly key: string;
+  readonly revision: number;
+  /** 1 if it has created the key, and -1 if it has deleted it. */
+  readonly growth: number;
+}
+
+/** What V8 takes for the objects of a page, of a row besides its key, and of a change. */
+const PAGE_BYTES = 1_024;
+const ROW_BYTES = 64;
+const CHANGE_BYTES = 80;
+
+export function changeBytes({ key }: Change): number {
+  return CHANGE_BYTES + key.length;
+}
+
+export class Page implements Span {
+  readonly from: string;
+  readonly to: string;
+  readonly rows: Rows;
+  /** That of `rows`. */
+  readonly revision: number;
+  /** All changes in the span after `since`, oldest first. No earlier revision can be read. */
+  readonly changes: Change[];
+  readonly since: number;
+  heldBytes: number;
+
+  constructor(
+    { from, to }: Span,
+    rows: Rows,
+    revision: number,
+    since: number,
+    all: readonly Change[],
+  ) {
+    [this.from, this.to, this.rows, this.revision, this.since] = [from, to, rows, revision, since];
+    this.changes = all.filter(
+      (change) => change.revision > since && change.key >= from && change.key < to,
+    );
+    this.heldBytes =
+      rows.keys.reduce((sum, key) => sum + ROW_BYTES + key.length, rows.bytes.length) +
+      this.changes.reduce(
+        (sum, change) => sum + changeBytes(change),
+        PAGE_BYTES + from.length + to.length,
+      );
+  }
+
+  /** The changes that separate `rows` from `revision`, which may be earlier or later. */
+  changesUntil(revision: number): readonly Change[] {
+    if (this.changes.length === 0) return this.changes;
+    const [low, high] = [Math.min(revision, this.revision), Math.max(revision, this.revision)];
+    return this.changes.filter((change) => change.revision > low && change.revision <= high);
+  }
+
+  /** The number of keys that the part of `span` in this page has at `revision`. */
+  count({ from, to }: Span, revision: number): number {
+    const { end, start } = cutOf(this.rows, { from, to });
+    let count = end - start;
+    for (const { growth, key } of this.changesUntil(revision))
+      if (key >= from && key < to) count += revision > this.revision ? growth : -growth;
+    return count;
+  }
+
+  /** The rows, with `newer` in place of the `changed` keys. Both are in order, and `newer` lacks deleted keys. */
+  patched(changed: readonly string[], newer: Rows): Rows {
+    const { rows } = this;
+    const cuts: Cut[] = [];
+    let [start, taken] = [0, 0];
+    for (const key of changed) {
+      const end = lowerBound(rows.keys, key);
+      cuts.push({ rows, start, end });
+      if (newer.keys[taken] === key) cuts.push({ rows: newer, start: taken, end: ++taken });
+      start = rows.keys[end] === key ? end + 1 : end;
+    }
+    return joinRows([...cuts, { rows, start, end: rows.keys.length }]);
+  }
+}
+
+export function cutOf(rows: Rows, { from, to }: Span): Cut {
+  const { keys } = rows;
+  const start = from <= (keys[0] ?? END) ? 0 : lowerBound(keys, from);
+  const end = to > (keys.at(-1) ?? "") ? keys.length : lowerBound(keys, to);
+  return { rows, start, end: Math.max(start, end) };
+}

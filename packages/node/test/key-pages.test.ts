@@ -1,0 +1,220 @@
+/** What a member answers from memory is what its database has. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { createSeededRng, encodeUtf8, nextInteger } from "@caucus/base";
+import { scaled } from "@caucus/base/testing";
+import { entriesOf, findPage, type KeyRange, readTransaction, THRESHOLDS } from "@caucus/kv";
+import { KeyPages } from "../src/pages/key-pages.ts";
+import { readPage } from "../src/readers/list-pages.ts";
+import { GUARD } from "../src/replica/state-reads.ts";
+import { Readers } from "../src/runtime/readers.ts";
+import { MemoryKeyValues } from "../testing/index.ts";
+
+const SLICES = { call: async <T>(_of: string, work: () => T) => work(), owe() {} };
+const keyOf = (at: number, prefix = "k") => encodeUtf8(`${prefix}/${10_000 + at}`);
+const under = (prefix: string) => ({
+  from: encodeUtf8(`${prefix}/`),
+  to: encodeUtf8(`${prefix}0`),
+});
+const plain = (value: unknown) =>
+  JSON.stringify(value, (_name, field) =>
+    typeof field === "bigint"
+      ? `${field}`
+      : field?.type === "Buffer"
+        ? `${field.data}`
+        : field instanceof Uint8Array
+          ? `${[...field]}`
+          : field,
+  );
+
+function sceneOf(t: TestContext, limits: Partial<typeof THRESHOLDS.page> = {}) {
+  const real = THRESHOLDS.page;
+  THRESHOLDS.page = { ...real, ...limits };
+  t.after(() => Object.assign(THRESHOLDS, { page: real }));
+  const data = new MemoryKeyValues();
+  const { state } = data;
+  const reads = { scans: 0 };
+  const counted = {
+    get: (key: Uint8Array) => state.get(key),
+    scan(range: Parameters<typeof state.scan>[0]) {
+      reads.scans++;
+      return state.scan(range);
+    },
+  };
+  const history = { id: 0 };
+  const pages = new KeyPages(state, () => history.id);
+  const context = { pages, readers: new Readers(SLICES), slices: SLICES, state: counted as never };
+  const list = async (range: KeyRange, limit: number, options = {}) =>
+    await readPage(context, range, limit, options, { check() {}, guard: GUARD });
+  const fill = (prefix: string, keys: number) => {
+    for (let at = 0; at < keys; at++)
+      data.apply({ kind: "put", key: keyOf(at, prefix), value: new Uint8Array(1_000) });
+  };
+  /** Pages through a range. Returns how many of its pages were read from the database. */
+  const misses = async (range: KeyRange, limit = 100) => {
+    let missed = 0;
+    for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
+      const before = reads.scans;
+      from = (await list({ from, to: range.to }, limit)).next;
+      missed += Number(reads.scans > before);
+    }
+    return missed;
+  };
+  return { data, fill, history, list, misses, pages, reads };
+}
+
+function randomScene(t: TestContext, seed: number) {
+  const rng = createSeededRng(seed);
+  const below = (end: number) => nextInteger(rng, end);
+  const pick = <T>(...all: T[]) => all[below(all.length)] as T;
+  const budgetBytes = pick(20_000, 200_000, 10_000_000);
+  const scene = sceneOf(t, {
+    keysMax: pick(1, 3, 16),
+    bytesMax: pick(100, 5_000),
+    changesMax: pick(2, 8, 64),
+    patchMax: { keys: pick(2, 64), bytes: pick(1_500, 100_000) },
+    followEventsMax: pick(4, 64, 1_024),
+    budgetBytes,
+  });
+  const { data } = scene;
+  const keys = pick(8, 60);
+  const key = () => keyOf(below(keys));
+  const range = () => ({
+    from: pick(new Uint8Array(0), key()),
+    to: pick(undefined, keyOf(keys >> 1), key()),
+  });
+  const put = () =>
+    ({
+      kind: "put",
+      key: key(),
+      value: new Uint8Array(pick(0, 9, 1_024, 1_025)).fill(below(256)),
+    }) as const;
+  const old = () =>
+    data.historyStatus.oldestRevision +
+    below(data.revision - data.historyStatus.oldestRevision + 1);
+  const past = () =>
+    pick(undefined, Math.max(data.historyStatus.oldestRevision, data.revision - below(12)), old());
+  const change = () => {
+    const [choice, revision] = [below(40), old()];
+    if (choice < 25) data.apply(put());
+    else if (choice < 30)
+      data.apply({ kind: "batch", operations: Array.from({ length: 1 + below(40) }, put) });
+    else if (choice < 38) data.apply({ kind: "delete", key: key() });
+    else if (choice < 39) data.apply({ kind: "delete-range", from: key(), to: undefined });
+    else if (revision > data.historyStatus.oldestRevision)
+      data.apply({ kind: "compact", revision });
+  };
+  return { ...scene, below, budgetBytes, change, key, past, pick, range };
+}
+
+type Scene = ReturnType<typeof randomScene>;
+
+async function compareTransaction({ data, key, past, pick, range }: Scene) {
+  const [keys, returns] = [range(), pick(...(["records", "keys", "count"] as const))];
+  if (keys.to !== undefined && Buffer.compare(keys.from, keys.to) >= 0) return;
+  const get = { kind: "get", keys, revision: past(), returns, limit: pick(0, 1, 5) } as const;
+  const success = [get, { ...get, keys: { key: key() } }];
+  const txn = { kind: "transact", conditions: [], success, failure: [] } as const;
+  const [found, wanted] = [await data.transact(txn), readTransaction(data.state, txn)];
+  assert.deepEqual(JSON.parse(plain(found)), JSON.parse(plain(wanted)));
+}
+
+/** Returns whether the list came from memory. */
+async function compareList({ below, data, list, past, pick, range, reads }: Scene) {
+  const [keys, limit, revision] = [range(), pick(2, 3, 7, 1_000), past()];
+  const [keysOnly, bytesMax, isStrict] = [
+    below(4) === 0,
+    pick(20, 3_000, 1e6, 1e6),
+    below(2) === 0,
+  ];
+  const wanted = findPage(data.state, { ...keys, limit, revision, keysOnly }, bytesMax, isStrict);
+  const before = reads.scans;
+  const { entries, next } = await list(keys, limit, { revision, keysOnly, bytesMax, isStrict });
+  assert.equal(
+    plain([entries, next]),
+    plain([entriesOf(data.state, wanted, keysOnly), wanted.next]),
+  );
+  return reads.scans === before;
+}
+
+function compareCount({ data, pages, past, range }: Scene) {
+  const [keys, revision] = [range(), past() ?? data.revision];
+  const sizeOf = (span: KeyRange) =>
+    findPage(data.state, { ...span, limit: 1_000, revision }).found.length;
+  const { count, rest } = pages.count(keys, revision);
+  assert.equal(count + (rest ? sizeOf(rest) : 0), sizeOf(keys));
+}
+
+test("N360 N362: every list, count and transaction equals the one from the database", async (t) => {
+  let [hits, lists] = [0, 0];
+  for (let seed = 0; seed < scaled(400); seed++) {
+    await t.test(`seed ${seed}`, async (t) => {
+      const scene = randomScene(t, seed);
+      for (let step = 0; step < 300; step++) {
+        const choice = scene.below(10);
+        if (choice < 3) scene.change();
+        else if (choice < 4) await compareTransaction(scene);
+        else if (choice < 5) compareCount(scene);
+        else [hits, lists] = [hits + Number(await compareList(scene)), lists + 1];
+        assert.ok(scene.pages.bytes <= scene.budgetBytes, `${scene.pages.bytes} bytes`);
+      }
+    });
+  }
+  assert.ok(hits > lists / 5, `only ${hits} of ${lists} lists came from memory`);
+});
+
+test("N360: a range is read again from memory, also beside a writer and at an earlier revision", async (t) => {
+  const { data, fill, list, misses, pages, reads } = sceneOf(t);
+  fill("k", 1_000);
+  assert.equal(pages.bytes, 0);
+  assert.deepEqual([await misses(under("k")), await misses(under("k"), 70)], [10, 0]);
+  const { revision } = data;
+  for (let at = 0; at < 1_000; at += 10)
+    data.apply({ kind: "put", key: keyOf(at), value: Uint8Array.of(7) });
+  assert.equal(await misses(under("k")), 0);
+  const before = reads.scans;
+  const [old] = (await list(under("k"), 100, { revision })).entries;
+  assert.deepEqual([old?.record.value.length, reads.scans], [1_000, before]);
+  assert.deepEqual(pages.count(under("k"), revision), { count: 1_000, rest: undefined });
+});
+
+test("N360: the pages of another history are forgotten", async (t) => {
+  const { fill, history, misses } = sceneOf(t);
+  fill("k", 100);
+  await misses(under("k"));
+  history.id++;
+  assert.equal(await misses(under("k")), 1);
+});
+
+test("N361: a range beyond the budget stays out, and leaves the pages that are read all day", async (t) => {
+  const { fill, misses, pages } = sceneOf(t, { budgetBytes: 2_000_000 });
+  fill("hot", 300);
+  fill("large", 5_000);
+  await misses(under("hot"));
+  await misses(under("hot"));
+  const ofHot = pages.bytes;
+  for (let pass = 0; pass < 3; pass++) {
+    assert.ok((await misses(under("large"))) >= 49);
+    assert.ok(pages.bytes < ofHot + 150_000, `${pages.bytes} bytes`);
+  }
+  assert.equal(await misses(under("hot")), 0);
+});
+
+test("N361: many small ranges that are read once leave those that are read again", async (t) => {
+  const { fill, misses, pages } = sceneOf(t, { budgetBytes: 2_000_000 });
+  fill("hot", 300);
+  fill("k", 5_000);
+  await misses(under("hot"));
+  await misses(under("hot"));
+  for (let at = 0; at < 5_000; at += 50) await misses({ from: keyOf(at), to: keyOf(at + 50) });
+  assert.ok(pages.bytes < 1_400_000, `${pages.bytes} bytes`);
+  assert.equal(await misses(under("hot")), 0);
+});
+
+test("N361: a range that needs more than half of the budget is in memory from its third pass on", async (t) => {
+  const { fill, misses } = sceneOf(t, { budgetBytes: 2_000_000 });
+  fill("k", 1_400);
+  assert.equal(await misses(under("k")), 14);
+  assert.ok((await misses(under("k"))) <= 14);
+  assert.equal(await misses(under("k")), 0);
+});
