@@ -15,6 +15,7 @@ import {
   readLock,
   type StateReader,
 } from "@caucus/kv";
+import { contextOf } from "../src/api/request-context.ts";
 import { KeyPages } from "../src/pages/key-pages.ts";
 import { DeletionWaits } from "../src/requests/deletion-waits.ts";
 import { LongReads } from "../src/requests/long-reads.ts";
@@ -73,6 +74,7 @@ function begin(others = 0) {
   return {
     ...scene,
     ask,
+    parts,
     longReads: new LongReads({
       ...base,
       pages: new KeyPages(base.state, () => scene),
@@ -130,4 +132,19 @@ test("N350: a long transaction that meets the deletion in a later turn waits too
     result.results.map((each) => each.kind === "get" && each.count),
     [3_000, 0],
   );
+});
+
+test("N350: any number of reads with large answers wait, and hold no memory meanwhile", async () => {
+  const { ask, parts } = begin();
+  const query: Read<unknown>["query"] = (state) => getRecord(state, claimKey(LOCK, 1n));
+  const large = { required: [], workClass: "long", bytes: () => 4 * 2 ** 20, query } as const;
+  const held = new Set<number>();
+  const answers = Array.from({ length: 50 }, (_, at) => {
+    const memory = { hold: () => void held.add(at), giveBack: () => void held.delete(at) };
+    return read(parts, undefined, { context: Object.assign(contextOf({}), memory) }, large);
+  });
+  await setImmediate();
+  assert.equal(held.size, 0);
+  await ask(query);
+  assert.deepEqual([await Promise.all(answers), held.size], [Array(50).fill(undefined), 50]);
 });

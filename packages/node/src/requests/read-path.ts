@@ -74,8 +74,9 @@ export async function read<Result>(
     await checkAnewBy(deadlines, checkedByMs, authorizer, required);
   }
   validate?.();
-  const heldBytes = bytes && context.hold && !signal.aborted ? bytes() : 0;
-  const memory = bytes && !signal.aborted ? context.hold?.(heldBytes) : undefined;
+  const hold = (): Promise<void> | undefined =>
+    bytes && !signal.aborted ? context.hold?.(bytes()) : undefined;
+  const memory = hold();
   if (memory !== undefined) await memory;
 
   // Unlike a write, a late read does no harm, so its time starts only now.
@@ -109,8 +110,11 @@ export async function read<Result>(
       const error = CaucusError.from(thrown);
       if (!(error.cause instanceof DeletionInTheWay)) throw error;
       const mayGoBack = guard === GUARD && allowsOldState(options);
-      const wait = { bytes: heldBytes, deadlineMs, isPatient, mayGoBack };
+      // A read that waits has no response yet, and leaves that memory to others.
+      if (bytes) context.giveBack?.();
+      const wait = { deadlineMs, isPatient, mayGoBack };
       guard = await awaitDeletion(parts, error.cause.deferral, options, wait);
+      await hold();
     }
   }
 
@@ -121,7 +125,6 @@ export async function read<Result>(
 }
 
 interface DeletionWait {
-  readonly bytes: number;
   readonly deadlineMs: number;
   readonly isPatient: boolean;
   readonly mayGoBack: boolean;
@@ -140,7 +143,7 @@ async function awaitDeletion(
   { clock, deletionWaits, knowsLeader, require }: ReadPathParts,
   deferral: Deferral,
   options: ReadOptions,
-  { bytes, deadlineMs, isPatient, mayGoBack }: DeletionWait,
+  { deadlineMs, isPatient, mayGoBack }: DeletionWait,
 ): Promise<Guard> {
   const endMs = isPatient ? resultDeadlineOf(clock, options, deadlineMs) : deadlineMs;
   for (;;) {
@@ -150,6 +153,6 @@ async function awaitDeletion(
     if (nowMs >= endMs) throw waitedTooLong(deferral);
     if (isPatient) options.context?.check();
     const untilMs = mayGoBack || isPatient ? Math.min(endMs, nowMs + LOOK_EVERY_MS) : endMs;
-    if (await deletionWaits.wait(deferral, bytes, untilMs)) return GUARD;
+    if (await deletionWaits.wait(deferral, 0, untilMs)) return GUARD;
   }
 }

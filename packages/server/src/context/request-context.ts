@@ -246,6 +246,10 @@ export class RequestContext implements NodeRequest {
     return this.#responseOf(bytes)?.hold(bytes, this.memoryWaitMs());
   }
 
+  giveBack(): void {
+    this.#response?.giveBack();
+  }
+
   /** Counts a response that is sent now, whatever was reserved. Give back each part that the client takes. */
   sending(bytes: number): Reservation | undefined {
     (this.#responseOf(bytes) ?? this.#response)?.send(bytes);
