@@ -178,6 +178,17 @@ test("N360: a range is read again from memory, also beside a writer and at an ea
   assert.deepEqual(pages.count(under("k"), revision), { count: 1_000, rest: undefined });
 });
 
+test("N360: pages don't outlive the events that they have not followed", async (t) => {
+  const { data, fill, list, misses } = sceneOf(t);
+  fill("k", 10);
+  await misses(under("k"));
+  data.apply({ kind: "delete", key: keyOf(0) });
+  fill("other", 2);
+  data.apply({ kind: "compact", revision: data.revision });
+  while (data.historyStatus.revisions > 1) data.apply({ kind: "sweep-history" });
+  assert.equal((await list(under("k"), 100)).entries.length, 9);
+});
+
 test("N360: the pages of another history are forgotten", async (t) => {
   const { fill, history, misses } = sceneOf(t);
   fill("k", 100);

@@ -8,14 +8,7 @@ import type { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
 import type { ConnectedNode } from "./connected-node.ts";
 
-/** A report needs three parts of a member. Release 0.3.0 took a whole one, which stays allowed. */
-type ReportedMember = Pick<ActiveMember, "events" | "raft" | "state"> &
-  Partial<
-    Omit<ActiveMember, "writes"> & {
-      readonly rivals: ActiveMember["clusterMonitor"];
-      readonly writes: unknown;
-    }
-  >;
+type ReportedMember = Pick<ActiveMember, "events" | "raft" | "state">;
 
 /** Gathers the counters of Raft, rpc and storage. */
 export class NodeMeter implements NodeMetrics {

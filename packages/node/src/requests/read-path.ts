@@ -25,10 +25,7 @@ const LOOK_EVERY_MS = 200;
 
 export interface ReadPathParts
   extends Pick<NodeContext, "clock" | "deadlines" | "signal" | "state"> {
-  /** The published `TimeSlices` lacks `runFor`, so `Pick` can't name it. */
-  readonly slices: Pick<NodeContext["slices"], "call" | "owe"> & {
-    runFor(owner: RequestContext, of: WorkClass, work: () => void): void;
-  };
+  readonly slices: Pick<NodeContext["slices"], "call" | "owe" | "runFor">;
   readonly barrier: Pick<ReadBarrier, "pass">;
   readonly deletionWaits: Pick<DeletionWaits, "wait">;
   readonly knowsLeader: () => boolean;

@@ -53,8 +53,7 @@ const REST_MS_MAX = 250;
 const REST_TURN_MS_MAX = 2;
 const REST_LIMIT_MS = 500;
 
-/** Work is never refused. The parameter remains for code that was written against 0.5.0. */
-type Work = (refusal?: CaucusError) => void;
+type Work = () => void;
 
 interface Waiting {
   readonly work: Work;

@@ -11,10 +11,6 @@ export const PAGE_MUTANTS: readonly Mutant[] = [
     "pages: an open deletion keeps them",
     node(PAGES, "deletion.revision !== this.#deletion", "false"),
   ),
-  mutant(
-    "pages: a compaction or a snapshot keeps them",
-    node(PAGES, "this.#followed.revision <= oldestRevision(counters)", "false"),
-  ),
   mutant("pages: older rows miss the later changes", node(PAGES, "this.#recent.push(change);", "")),
   mutant(
     "pages: rows from before the recent changes are kept",
