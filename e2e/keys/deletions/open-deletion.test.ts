@@ -259,6 +259,8 @@ test("a check whose session has a key in an open deletion holds up no result of 
     assert.equal(await agent.ok(`PUT kv/${key}?acquire=${ID}`, "1"), true);
   hold();
   const deleted = member.ok("DELETE kv/big/?recurse");
+  // If the test fails, this is cut off, and must not hide the cause.
+  deleted.catch(() => {});
   const revision = await step();
   for (const name of ["db", "web"]) {
     await agent.ok(`PUT agent/check/fail/service:${name}`, "");
