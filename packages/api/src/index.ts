@@ -64,7 +64,6 @@ export {
 export { deleteKeySchema, getKeySchema, type KeyBody, putKeySchema } from "./keys.ts";
 export {
   type Consistency,
-  type DeleteBody,
   deleteSchema,
   LIST_LIMIT_DEFAULT,
   LIST_LIMIT_MAX,
@@ -76,7 +75,6 @@ export {
   readBodySchema,
   readPathSchema,
   readQuerySchema,
-  STALE_MS_MAX,
   type StoredBody,
   type WriteBody,
   type WriteQuery,
@@ -150,13 +148,7 @@ export {
   showServiceSchema,
   watchServicesSchema,
 } from "./services.ts";
-export type {
-  CheckBody,
-  GivenInstanceBody,
-  InstanceBody,
-  RegistryNodeBody,
-  ServiceBody,
-} from "./services-parts.ts";
+export type { CheckBody, InstanceBody, RegistryNodeBody, ServiceBody } from "./services-parts.ts";
 export { closeSessionSchema, openSessionSchema } from "./sessions.ts";
 export {
   RENEWED_PER_MESSAGE_MAX,
@@ -166,7 +158,6 @@ export {
   type SocketAnswer,
   type SocketRequest,
   type SocketWatchBody,
-  socketMessageSchema,
   socketRequestSchemas,
   socketSchema,
 } from "./socket.ts";

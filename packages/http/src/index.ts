@@ -1,3 +1,3 @@
 export { startStandbyServer } from "./connections/standby-server.ts";
-export type { GrpcConnections, HttpAddress, HttpServerOptions } from "./options.ts";
+export type { GrpcConnections, HttpServerOptions } from "./options.ts";
 export { createHttpServer, type HttpServer } from "./server.ts";

@@ -11,10 +11,10 @@ import { type KeyReading, TimeSlices } from "@caucus/node";
 import {
   createHttpServer,
   type GrpcConnections,
-  type HttpAddress,
   type HttpServer,
   type HttpServerOptions,
 } from "../src/index.ts";
+import type { HttpAddress } from "../src/options.ts";
 import { createFakeKvService, type FakeKvService } from "../testing/index.ts";
 import { type Conversation, converse, say } from "./raw-client.ts";
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TimeSlices } from "@caucus/node";
-import { createHttpServer, type HttpAddress, type HttpServer } from "../src/index.ts";
+import { createHttpServer, type HttpServer } from "../src/index.ts";
+import type { HttpAddress } from "../src/options.ts";
 import { createFakeKvService } from "../testing/index.ts";
 import { converse, say } from "./raw-client.ts";
 

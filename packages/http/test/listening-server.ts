@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { steadyTime } from "@caucus/base/testing";
 import type { ClientOptions } from "ws";
-import { createHttpServer, type HttpAddress, type HttpServerOptions } from "../src/index.ts";
+import { createHttpServer, type HttpServerOptions } from "../src/index.ts";
+import type { HttpAddress } from "../src/options.ts";
 import { createFakeKvService, EventSource } from "../testing/index.ts";
 import { type Api, apiOf, createApi } from "./api.ts";
 import { documentOf, isAllowed } from "./openapi-document.ts";

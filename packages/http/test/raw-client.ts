@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
-import type { HttpAddress } from "../src/index.ts";
+import type { HttpAddress } from "../src/options.ts";
 
 /** A connection; `closed` resolves with everything that the server sent until the end. */
 export interface Conversation {

@@ -357,7 +357,6 @@ export {
   type KeyGrant,
   limitsBy,
   type Principal,
-  RIGHTS,
   type Right,
   ROLES_MAX,
   type RoleRecord,

@@ -1,6 +1,7 @@
 import fc from "fast-check";
-import { limitsBy, type Principal, RIGHTS, VERBS } from "../src/index.ts";
+import { limitsBy, type Principal, VERBS } from "../src/index.ts";
 import { AUTH_TABLES, type AuthCommand } from "../src/model/auth-command.ts";
+import { RIGHTS } from "../src/model/rights.ts";
 
 function plain<T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
   return fc.record(model, { noNullPrototype: true }) as fc.Arbitrary<T>;

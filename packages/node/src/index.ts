@@ -3,7 +3,7 @@
  * of the service uses.
  */
 
-export { saveWhole } from "@caucus/base/private-files";
+export { makeDirectory, syncDirectory } from "@caucus/base/private-files";
 export {
   type ChitchatStats,
   type IdSnapshot,
@@ -98,10 +98,8 @@ export {
   examineStorage,
   identityIn,
   isDataDirectory,
-  makeDirectory,
   makeWritable,
   refuseStrayFiles,
-  syncDirectory,
   type TableFilesLimit,
   timeFsync,
 } from "@caucus/storage";

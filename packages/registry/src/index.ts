@@ -1,28 +1,20 @@
 export {
   type AclRights,
   type Check,
-  type CheckResult,
   type CheckStatus,
-  checksProblem,
   encodeCommand,
   FEED_CURSOR,
   FEED_PAGE,
   FEED_START,
   foldCase,
-  INTERVAL_MS_MIN,
   type Instance,
   newerContentOf,
-  nodeChecksMax,
   nodeProblem,
-  type Pairs,
   REGISTRY_LIMITS,
   type Registration,
   type RegistryCommand,
   type RegistryEvent,
   type RegistryNode,
-  registrationProblem,
-  TIME_MS_MAX,
-  worstOf,
 } from "@caucus/kv";
 export { isImplicit, isOwnApi, MEMBERS } from "./core/announced.ts";
 export type { Catalog, CatalogChange } from "./core/catalog.ts";

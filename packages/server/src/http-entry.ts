@@ -6,7 +6,6 @@ export { acceptAnyBodyAsJson, acceptJsonBodies, readJsonBody } from "./http/bodi
 export { acceptAnyBytes } from "./http/bodies/receive-body.ts";
 export { backupsOf, sendBackup } from "./http/bodies/send-backup.ts";
 export {
-  ERROR_TO_STATUS,
   fastifyErrorCode,
   type HttpErrorCode,
   statusOf,

@@ -1,9 +1,7 @@
-export { makeDirectory, syncDirectory } from "@caucus/base/private-files";
 export { divergedAdvice, forgetfulAdvice } from "./data-directory.ts";
 export { discardStorage } from "./database/discard-data.ts";
-export { engineOf } from "./database/engines.ts";
 export { examineStorage, identityIn } from "./database/examine-storage.ts";
-export { openStorage, type StorageOptions, type TableFilesLimit } from "./database/open-storage.ts";
+export { openStorage, type TableFilesLimit } from "./database/open-storage.ts";
 export { checkFence, type Fence, lowerFence, newFence } from "./fence/fence.ts";
 export { type IdentityStore, newIdentity, type StoredIdentity } from "./identity.ts";
 export {
@@ -34,4 +32,3 @@ export {
   type StagingOptions,
 } from "./staged-storage.ts";
 export { diskRefusal } from "./storage-failure.ts";
-export type { Journal, JournalCallback, StorageWrite } from "./storage-write.ts";

@@ -7,7 +7,8 @@ import { describe, test } from "node:test";
 import { needs } from "@caucus/base/testing";
 import { testStateStore } from "@caucus/kv/testing";
 import { testLogStore } from "@caucus/raft/testing";
-import { openStorage, type StorageOptions } from "@caucus/storage";
+import { openStorage } from "@caucus/storage";
+import type { StorageOptions } from "../src/database/open-storage.ts";
 import { ENGINES, logStoreHarness, type StorageUnderTest, stateStoreHarness } from "./harness.ts";
 
 // S2-07: log and state are both in one database.

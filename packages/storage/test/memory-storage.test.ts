@@ -1,13 +1,7 @@
 import { testStateStore } from "@caucus/kv/testing";
 import { testLogStore } from "@caucus/raft/testing";
-import {
-  DeferredJournal,
-  type Journal,
-  type JournalCallback,
-  MemoryStorage,
-  StorageImage,
-  type StorageWrite,
-} from "@caucus/storage";
+import { DeferredJournal, MemoryStorage, StorageImage } from "@caucus/storage";
+import type { Journal, JournalCallback, StorageWrite } from "../src/storage-write.ts";
 import { logStoreHarness, type StorageUnderTest, stateStoreHarness } from "./harness.ts";
 
 const MEMBER = "0123456789abcdef0123456789abcdef";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Check, registrationProblem } from "@caucus/registry";
+import { registrationProblem } from "@caucus/kv";
+import type { Check } from "@caucus/registry";
 import { readAgentFiles } from "./agent-files.ts";
 import { differencesOfConsul, type OwnSettings } from "./agent-settings.ts";
 

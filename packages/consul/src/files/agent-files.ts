@@ -3,15 +3,13 @@
  * V21: a mistake gives its instance a critical check, or the node if it may concern any instance.
  */
 import { CaucusError } from "@caucus/base";
+import { checksProblem, nodeChecksMax, registrationProblem } from "@caucus/kv";
 import {
   type AttachedCheck,
   type Check,
-  checksProblem,
   newCheck,
   newRegistration,
-  nodeChecksMax,
   type Registration,
-  registrationProblem,
 } from "@caucus/registry";
 import { quote } from "@caucus/server/http";
 import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../parse-hcl.ts";

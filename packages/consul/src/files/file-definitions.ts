@@ -1,14 +1,8 @@
 /** Reads one service or check of a file: first into the form that the HTTP API takes, then like a request. */
 import { isDeepStrictEqual } from "node:util";
 import { parseAddress, parseIp } from "@caucus/base";
-import {
-  type Check,
-  checksProblem,
-  newCheck,
-  type Registration,
-  registrationProblem,
-  TIME_MS_MAX,
-} from "@caucus/registry";
+import { checksProblem, registrationProblem, TIME_MS_MAX } from "@caucus/kv";
+import { type Check, newCheck, type Registration } from "@caucus/registry";
 import { invalid, quote } from "@caucus/server/http";
 import { blocksOf, HclBlock, type HclValue } from "../parse-hcl.ts";
 import { checkedId, readCheck, readRegistration, required } from "../writes/definitions.ts";

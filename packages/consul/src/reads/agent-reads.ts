@@ -1,7 +1,7 @@
 /** `GET /v1/agent/…`: the instances of the node that is asked, with the latest results of their checks. */
 import { hash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
-import { aclAllows } from "@caucus/kv";
+import { aclAllows, worstOf } from "@caucus/kv";
 import {
   foldCase,
   type Instance,
@@ -9,7 +9,6 @@ import {
   isOwnApi,
   type Registry,
   type RegistryNode,
-  worstOf,
 } from "@caucus/registry";
 import { invalid, OF_REGISTRY, prefers, quote, registryOf, userOf } from "@caucus/server/http";
 import { onNode, requireAcl } from "../calls/acl-checks.ts";

@@ -1,6 +1,7 @@
 /** `PUT /v1/agent/…`: the instances and checks of the node that is asked. */
 import { CaucusError } from "@caucus/base";
-import { type CheckResult, clipOutput, type RegistryWrites } from "@caucus/registry";
+import type { CheckResult } from "@caucus/kv";
+import { clipOutput, type RegistryWrites } from "@caucus/registry";
 import { invalid, OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/http";
 import { aclLacks, onNode, requireAcl, seesNode } from "../calls/acl-checks.ts";
 import type { ConsulCall, ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";

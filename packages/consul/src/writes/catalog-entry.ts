@@ -1,12 +1,7 @@
 /** Reads the body of `catalog/register`. An import from Consul gives its nodes the same form. */
-import {
-  type Check,
-  foldCase,
-  newCheck,
-  type Pairs,
-  type Registration,
-  registrationProblem,
-} from "@caucus/registry";
+
+import { type Pairs, registrationProblem } from "@caucus/kv";
+import { type Check, foldCase, newCheck, type Registration } from "@caucus/registry";
 import { invalid, quote } from "@caucus/server/http";
 import { durationNs, durationText } from "../calls/duration.ts";
 import type { ConsulCall } from "../calls/routes.ts";

@@ -1,13 +1,12 @@
 /** Reads Consul's definitions of services and checks. The registry judges their values. */
 
+import { INTERVAL_MS_MIN, TIME_MS_MAX } from "@caucus/kv";
 import {
   type Check,
   type CheckStatus,
-  INTERVAL_MS_MIN,
   newCheck,
   newRegistration,
   type Registration,
-  TIME_MS_MAX,
 } from "@caucus/registry";
 import { invalid, quote } from "@caucus/server/http";
 import { NO_CONNECT, NO_SCOPES } from "../calls/refusals.ts";

@@ -1,5 +1,5 @@
 /** Reads an object as Consul does: names ignore case and underscores, and null is like nothing. */
-import type { Pairs } from "@caucus/registry";
+import type { Pairs } from "@caucus/kv";
 import { invalid, nameType, quote } from "@caucus/server/http";
 import { durationMs } from "../calls/duration.ts";
 

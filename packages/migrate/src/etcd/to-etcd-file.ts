@@ -7,6 +7,7 @@ import { dirname, resolve } from "node:path";
 import { Readable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError, DecodeError, printable } from "@caucus/base";
+import { saveWhole } from "@caucus/base/private-files";
 import {
   type CommandContext,
   createProgressBar,
@@ -20,7 +21,7 @@ import {
 } from "@caucus/cli-base";
 import { interruptible, withLeastMemory } from "@caucus/cli-base/process";
 import { EtcdSnapshot, spool } from "@caucus/etcd";
-import { isNeededToExport, modRevisionOf, readBackup, saveWhole } from "@caucus/node";
+import { isNeededToExport, modRevisionOf, readBackup } from "@caucus/node";
 import { type LossFlags, refusedKinds, refuseLosses } from "../losses.ts";
 import { readPassword, usage } from "../moving.ts";
 import { RowSorter, Run } from "./rows-on-disk.ts";
