@@ -7,6 +7,7 @@ import { entriesOf, findPage, type KeyRange, readTransaction, THRESHOLDS } from 
 import { KeyPages } from "../src/pages/key-pages.ts";
 import { readPage } from "../src/readers/list-pages.ts";
 import { GUARD } from "../src/replica/state-reads.ts";
+import { LongReads } from "../src/requests/long-reads.ts";
 import { Readers } from "../src/runtime/readers.ts";
 import { MemoryKeyValues } from "../testing/index.ts";
 
@@ -187,6 +188,37 @@ test("N360: pages don't outlive the events that they have not followed", async (
   data.apply({ kind: "compact", revision: data.revision });
   while (data.historyStatus.revisions > 1) data.apply({ kind: "sweep-history" });
   assert.equal((await list(under("k"), 100)).entries.length, 9);
+});
+
+test("N362: a transaction that a compaction overtakes begins again, but not for ever", async (t) => {
+  const { data, fill } = sceneOf(t);
+  fill("k", 3);
+  const get = {
+    kind: "get",
+    keys: under("k"),
+    revision: undefined,
+    returns: "keys",
+    limit: 2,
+  } as const;
+  const txn = { kind: "transact", conditions: [], success: [get], failure: [] } as const;
+  const { count } = LongReads.prototype;
+  let [compactions, keys] = [0, 3];
+  t.mock.method(
+    LongReads.prototype,
+    "count",
+    function (this: LongReads, ...asked: Parameters<typeof count>) {
+      if (compactions-- > 0) {
+        data.apply({ kind: "put", key: keyOf(keys++), value: Uint8Array.of(1) });
+        data.apply({ kind: "compact", revision: data.revision });
+      }
+      return count.apply(this, asked);
+    },
+  );
+  compactions = 2;
+  const { results, revision } = await data.transact(txn);
+  assert.deepEqual([results[0]?.kind === "get" && results[0].count, revision], [5, data.revision]);
+  compactions = 99;
+  await assert.rejects(data.transact(txn), { code: "unavailable", message: /compacted 5 times/ });
 });
 
 test("N360: the pages of another history are forgotten", async (t) => {

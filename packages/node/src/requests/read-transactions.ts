@@ -91,15 +91,19 @@ export function readConsul(
 /** A compaction has passed the revision that the transaction chose itself. */
 class Overtaken extends Error {}
 
-/** The request's deadline ends the attempts. */
+const ATTEMPTS_MAX = 5;
+
+/** @throws CaucusError `unavailable` if compactions overtake every attempt */
 async function untilUncompacted<Result>(attempt: () => Promise<Result>): Promise<Result> {
-  for (;;) {
+  for (let left = ATTEMPTS_MAX; left > 0; left--) {
     try {
       return await attempt();
     } catch (thrown) {
       if (!(thrown instanceof Overtaken)) throw thrown;
     }
   }
+  const message = `the history was compacted ${ATTEMPTS_MAX} times while the ranges of the transaction were read; keep more revisions`;
+  throw new CaucusError("unavailable", message);
 }
 
 /** Each range becomes the count of one key, which costs nothing, and still checks its revision. */
