@@ -15,7 +15,6 @@ import {
   readLease,
   readLock,
   readQuotas,
-  readTransaction,
   type SessionTag,
   type StateReader,
   type StateStore,
@@ -67,12 +66,7 @@ import {
   readHistory,
   readKey,
 } from "../src/replica/state-reads.ts";
-import {
-  checkedCommand,
-  isServedAsRead,
-  readResult,
-  transactResult,
-} from "../src/requests/commands.ts";
+import { checkedCommand, isServedAsRead, transactResult } from "../src/requests/commands.ts";
 import { DeletionWaits } from "../src/requests/deletion-waits.ts";
 import { LongReads } from "../src/requests/long-reads.ts";
 import { SessionWaits } from "../src/requests/session-waits.ts";
@@ -170,7 +164,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
 
   async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
     return isServedAsRead(command, options)
-      ? readResult(readTransaction(this.#state, command))
+      ? await this.#store.transact(command, options)
       : transactResult(await this.write(command, options));
   }
 
