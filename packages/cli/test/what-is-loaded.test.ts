@@ -48,12 +48,14 @@ test("a command that asks a cluster loads no node, no server and no parser of fi
     "cli",
     "cli-base",
     "client",
+    "eventsource-parser",
   ]);
   assert.deepEqual([...(await packagesLoadedBy("import", "--help"))].sort(), [
     "base",
     "cli",
     "cli-base",
     "client",
+    "eventsource-parser",
     "migrate",
   ]);
   assert.ok((await packagesLoadedBy("node", "--help")).has("http"), "this test sees nothing");
