@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { DurableMemory } from "./durable-memory.ts";
 import {
   CONCURRENTLY,
@@ -157,7 +158,7 @@ describe("a removed key", CONCURRENTLY, () => {
         member: { key, label, rpcAddress: removed.address, apiAddress: removed.address },
         lastIndex: 9_999,
         isDiscovered: false,
-        stateLevel: 2,
+        stateLevel: KNOWN_STATE_LEVEL,
       });
       assert.equal(reply.kind, "removed");
       // N48: the process keeps running and reports the removal, even after a restart.
