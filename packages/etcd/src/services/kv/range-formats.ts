@@ -1,9 +1,20 @@
 /** The pages of a range as the field `kvs` of a RangeResponse. Reader threads load this module. */
 import type { PageFormat, RowFormat } from "@caucus/node";
-import { keyValueRows, keyValueSize, nestedSize } from "../key-value-writer.ts";
+import { keyValueRows, keyValueSize, nestedSize, writeField } from "../key-value-writer.ts";
 
 /** The number of that field. */
 export const KVS = 2;
+
+/** Of a RangeResponse: the first bytes of the fields `more` and `count`. */
+const MORE_TAG = 0x18;
+const COUNT_TAG = 0x20;
+
+/** The fields after `kvs`. */
+export function endOf(count: number, more: boolean): Uint8Array {
+  const end = Buffer.allocUnsafe(12);
+  const at = writeField(end, 0, MORE_TAG, Number(more));
+  return end.subarray(0, writeField(end, at, COUNT_TAG, count));
+}
 
 export interface MeasuredPage {
   readonly length: number;

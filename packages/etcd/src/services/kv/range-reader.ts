@@ -13,15 +13,11 @@ import {
   RangeResponseSchema,
   RangeStreamResponseSchema,
 } from "../../generated/rpc_pb.ts";
-import { encodeKeyValues, writeField } from "../key-value-writer.ts";
+import { encodeKeyValues } from "../key-value-writer.ts";
 import type { ServiceParts } from "../service-parts.ts";
-import { ETCD_KVS, KVS, RANGE_LENGTH } from "./range-formats.ts";
+import { ETCD_KVS, endOf, KVS, RANGE_LENGTH } from "./range-formats.ts";
 import { RangeQuery } from "./range-query.ts";
 import { chooseKeys, tooLarge } from "./sorted-range.ts";
-
-/** Of a RangeResponse: the first bytes of the fields `more` and `count`. */
-const MORE_TAG = 0x18;
-const COUNT_TAG = 0x20;
 
 /** What the libraries of gRPC and protobuf can take. */
 const MESSAGE_BYTES_MAX: number = 2 ** 31 - 1;
@@ -246,12 +242,6 @@ async function repeated<Result>(query: RangeQuery, read: () => Promise<Result>):
       throw code === "no_leader" ? etcdError("request timed out") : thrown;
     }
   }
-}
-
-function endOf(count: number, more: boolean): Uint8Array {
-  const end = Buffer.allocUnsafe(12);
-  const at = writeField(end, 0, MORE_TAG, Number(more));
-  return end.subarray(0, writeField(end, at, COUNT_TAG, count));
 }
 
 /** A RangeStreamResponse. Not every library merges a field that comes twice, so all pieces are in one. */

@@ -24,7 +24,7 @@ import {
 } from "../../generated/rpc_pb.ts";
 import { encodeKeyValues } from "../key-value-writer.ts";
 import { keyValueOf, leaseOf, numberOf, selectionOf } from "../keys.ts";
-import { KVS } from "./range-formats.ts";
+import { endOf, KVS } from "./range-formats.ts";
 import { RangeQuery } from "./range-query.ts";
 
 type Response = MessageInitShape<typeof ResponseOpSchema>;
@@ -159,11 +159,14 @@ export function responsesOf(request: TxnRequest, result: BranchResult, made: num
         assert(asked?.case === "requestRange", "results must follow their operations");
         const query = new RangeQuery(asked.value);
         const { count, entries, more } = query.answerOf(each.entries, each.count);
-        const value = create(RangeResponseSchema, { header, count, more });
+        if (entries.length === 0)
+          return { response: { case: "responseRange", value: { header, count, more } } };
+        const value = create(RangeResponseSchema, { header });
         // The library would take longer for each record than the whole read. It writes the first tag itself.
-        const data = encodeKeyValues(KVS, entries).subarray(1);
-        if (entries.length > 0)
-          value.$unknown = [{ no: KVS, wireType: WireType.LengthDelimited, data }];
+        const kvs = encodeKeyValues(KVS, entries).subarray(1);
+        // It writes such fields last, but etcd has `more` and `count` after the records.
+        const data = Buffer.concat([kvs, endOf(Number(count), more)]);
+        value.$unknown = [{ no: KVS, wireType: WireType.LengthDelimited, data }];
         return { response: { case: "responseRange", value } };
       }
       const previous = each.previous.map(keyValueOf);
