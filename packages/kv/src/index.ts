@@ -101,6 +101,7 @@ export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export {
   type EventPlace,
   eventRows,
+  eventsFrom,
   eventsIn,
   getRecordAt,
   getStoredAt,

@@ -5,6 +5,8 @@ import { createSeededRng, encodeUtf8, nextInteger } from "@caucus/base";
 import { scaled } from "@caucus/base/testing";
 import { entriesOf, findPage, type KeyRange, readTransaction, THRESHOLDS } from "@caucus/kv";
 import { KeyPages } from "../src/pages/key-pages.ts";
+import { PageTable } from "../src/pages/page-table.ts";
+import { RangeSizes } from "../src/pages/range-sizes.ts";
 import { readPage } from "../src/readers/list-pages.ts";
 import { GUARD } from "../src/replica/state-reads.ts";
 import { LongReads } from "../src/requests/long-reads.ts";
@@ -260,4 +262,55 @@ test("N361: a range that needs more than half of the budget is in memory from it
   assert.equal(await misses(under("k")), 14);
   assert.ok((await misses(under("k"))) <= 14);
   assert.equal(await misses(under("k")), 0);
+});
+
+test("N361: a list of many small ranges joins their pages", async (t) => {
+  const { fill, list, misses } = sceneOf(t);
+  fill("j", 1);
+  for (let at = 0; at < 2_000; at++) await list(under(`j/${10_000 + at}`), 10);
+  await misses(under("j"));
+  const visits = t.mock.method(PageTable.prototype, "around");
+  assert.equal((await list(under("j"), 10)).entries.length, 1);
+  assert.ok(visits.mock.callCount() < 10, `${visits.mock.callCount()} pages`);
+});
+
+test("N361: pages that have become empty are joined", async (t) => {
+  const { data, fill, list, misses } = sceneOf(t, { keysMax: 1 });
+  fill("k", 200);
+  await misses(under("k"), 1_000);
+  for (let at = 0; at < 199; at++) data.apply({ kind: "delete", key: keyOf(at) });
+  await misses(under("k"));
+  const visits = t.mock.method(PageTable.prototype, "around");
+  assert.equal((await list(under("k"), 10)).entries.length, 1);
+  assert.ok(visits.mock.callCount() < 10, `${visits.mock.callCount()} pages`);
+});
+
+test("N361: the budget also limits the number of pages", async (t) => {
+  const { fill, list, misses } = sceneOf(t, { budgetBytes: 2_000_000 });
+  fill("k", 3);
+  await misses(under("k"));
+  for (let at = 0; at < 500; at++) await list(under(`j/${at}`), 10);
+  assert.deepEqual([await misses(under("j/499")), await misses(under("j/0"))], [0, 1]);
+});
+
+test("N361: few sizes are remembered of ranges with long bounds", () => {
+  const sizes = new RangeSizes();
+  const spanAt = (at: number) => ({ from: "a".repeat(4_000), to: `b${at}`.padEnd(4_000, "/") });
+  for (let at = 0; at < 100; at++) sizes.note("form", spanAt(at), "b".padEnd(3_900, "/"), 9, 1e6);
+  const admissions = [0, 99].map((at) => sizes.admission("form", spanAt(at), 1e6));
+  assert.deepEqual(admissions, ["probation", "proven"]);
+});
+
+test("N360: a read follows few events, even if each revision has many", async (t) => {
+  const { data, fill, list, misses } = sceneOf(t, { followEventsMax: 100 });
+  fill("k", 3);
+  await misses(under("k"));
+  for (let round = 0; round < 40; round++) {
+    const put = (_: unknown, at: number) =>
+      ({ kind: "put", key: keyOf(at, "other"), value: Uint8Array.of(round) }) as const;
+    data.apply({ kind: "batch", operations: Array.from({ length: 100 }, put) });
+  }
+  const notes = t.mock.method(PageTable.prototype, "note");
+  assert.equal((await list(under("k"), 10)).entries.length, 3);
+  assert.ok(notes.mock.callCount() <= 200, `${notes.mock.callCount()} events`);
 });

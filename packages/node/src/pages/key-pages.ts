@@ -6,13 +6,13 @@ import { latin1, MEMORY, partitionPoint } from "@caucus/base";
 import {
   completeRecord,
   type EventPlace,
+  eventsFrom,
   getStoredAt,
   type KeyEntry,
   type KeyRange,
   type ListQuery,
   oldestRevision,
   readCounters,
-  readEvents,
   type StateReader,
   THRESHOLDS,
   withoutValue,
@@ -69,8 +69,8 @@ export interface PassedPage {
 /** Keeps the rows that the database had at `revision`, from the start of the range up to `next`. */
 export type Keep = (rows: Rows, revision: number, next: Uint8Array | undefined) => void;
 
-/** Parts of the events that one scan reads. */
-const SCAN_PARTS = 32;
+/** Small or emptied ranges leave many pages with few keys. More than these in one read are joined. */
+const SCATTERED_PAGES_MAX = 64;
 /** The recent changes get this fraction of the budget. */
 const RECENT_SHARE: number = 1 / 64;
 /** About what the index takes for each key. */
@@ -116,9 +116,9 @@ export class KeyPages {
     const admission = this.#sizes.admission(name, span, budgetBytes());
     if (admission === "none") return undefined;
     return (rows, revision, next) => {
-      if (!this.#follow() || table !== this.#table || revision < this.#recentSince) return;
+      const isLate = !this.#follow() || table !== this.#table || revision < this.#recentSince;
       const loaded = { from: span.from, to: next ? latin1(next) : span.to };
-      this.#keep(name, loaded, rows, revision, admission === "proven");
+      if (!isLate) this.#keep(name, loaded, rows, revision, admission === "proven");
       this.#shrink();
     };
   }
@@ -163,7 +163,7 @@ export class KeyPages {
     const { bytesMax, isStrict = false, limit } = query;
     const cuts: Cut[] = [];
     const effort = { ...THRESHOLDS.page.patchMax };
-    let [keys, bytes] = [0, 0];
+    let [keys, bytes, emptyPages] = [0, 0, 0];
     const isFull = (size: number): boolean =>
       keys === limit || (bytes + size > bytesMax && (isStrict || keys > 0));
     for (let from = span.from; from < span.to; ) {
@@ -177,6 +177,7 @@ export class KeyPages {
         return stored && isFull(nextBytes) ? { cuts, keys, bytes, next, nextBytes } : undefined;
       }
       const { end, start } = cutOf(rows, { from, to: span.to });
+      if (start === end && ++emptyPages > SCATTERED_PAGES_MAX) return undefined;
       for (let at = start; at < end; at++) {
         const key = rows.keys[at] as string;
         const nextBytes = key.length + (form.keysOnly ? 0 : (rows.valueBytes[at] as number));
@@ -231,7 +232,12 @@ export class KeyPages {
   }
 
   /** Fills the gaps between the pages of the span, after dropping those that the rows are newer than. */
-  #keep(form: string, span: Span, rows: Rows, revision: number, isProven: boolean): void {
+  #keep(form: string, span: Span, rows: Rows, revision: number, isKnown: boolean): void {
+    const overlapped = this.#table.within(form, span);
+    // The first and the last one may reach beyond the span.
+    const joined = overlapped.length > SCATTERED_PAGES_MAX ? overlapped.slice(1, -1) : [];
+    const isProven = isKnown || joined.some((page) => this.#table.isProven(page));
+    this.#table.dropAdjacent(form, joined);
     const changes = this.#recent.slice(
       partitionPoint(this.#recent, (change) => change.revision <= revision),
     );
@@ -267,10 +273,10 @@ export class KeyPages {
     // Loading a key again costs about as much as following an event.
     if (isLost || behind + this.#backlog > Math.max(followEventsMax, this.#table.keys))
       this.clear();
-    for (let left = followEventsMax; this.#followed.revision <= revision; ) {
-      if (left <= 0) return false;
-      const parts = readEvents(this.#state, this.#followed, SCAN_PARTS);
-      for (const part of parts) {
+    if (this.#followed.revision <= revision) {
+      let left = followEventsMax;
+      for (const part of eventsFrom(this.#state, this.#followed)) {
+        if (left <= 0) return false;
         for (const { key, kind, previousRevision } of part.events) {
           const growth = Number(kind === "put") - Number(previousRevision !== 0);
           this.#note({ key: latin1(key), revision: part.revision, growth });
@@ -279,7 +285,7 @@ export class KeyPages {
         this.#backlog += part.events.length;
         this.#followed = { revision: part.revision, part: part.part + 1 };
       }
-      if (parts.length < SCAN_PARTS) this.#followed = { revision: revision + 1, part: 0 };
+      this.#followed = { revision: revision + 1, part: 0 };
     }
     this.#backlog = 0;
     return true;

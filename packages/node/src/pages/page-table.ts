@@ -113,10 +113,17 @@ export class PageTable {
   }
 
   drop(page: Page): void {
-    const form = this.#dequeue(page);
-    const pages = this.#byForm.get(form) as Page[];
-    pages.splice(placeOf(pages, page.from), 1);
-    this.keys -= page.rows.keys.length;
+    this.dropAdjacent(this.#queueOf(page).forms.get(page) as string, [page]);
+  }
+
+  /** Drops pages that follow each other. The others are moved only once. */
+  dropAdjacent(form: string, dropped: readonly Page[]): void {
+    const pages = this.#byForm.get(form);
+    pages?.splice(placeOf(pages, dropped[0]?.from ?? ""), dropped.length);
+    for (const page of dropped) {
+      this.#dequeue(page);
+      this.keys -= page.rows.keys.length;
+    }
   }
 
   shrinkTo(bytesMax: number): void {
@@ -149,13 +156,10 @@ export class PageTable {
     queue.bytes += page.heldBytes;
   }
 
-  /** Returns the page's form. */
-  #dequeue(page: Page): string {
+  #dequeue(page: Page): void {
     const queue = this.#queueOf(page);
-    const form = queue.forms.get(page) as string;
     queue.forms.delete(page);
     queue.bytes -= page.heldBytes;
-    return form;
   }
 }
 

@@ -1,6 +1,6 @@
 /** A span of keys as it was at one revision, with the changes that lead to its other revisions. */
 import { latin1, lowerBound } from "@caucus/base";
-import type { KeyRange } from "@caucus/kv";
+import { type KeyRange, THRESHOLDS } from "@caucus/kv";
 import { type Cut, joinRows, type Rows } from "./rows.ts";
 
 /** As text, like the keys of {@link Rows}. `to` is exclusive. */
@@ -31,6 +31,8 @@ export interface Change {
 const PAGE_BYTES = 1_024;
 const ROW_BYTES = 64;
 const CHANGE_BYTES = 80;
+/** A page counts as at least this share of a full one, because adding or dropping one moves all others. */
+const LEAST_SHARE: number = 1 / 8;
 
 export function changeBytes({ key }: Change): number {
   return CHANGE_BYTES + key.length;
@@ -58,12 +60,13 @@ export class Page implements Span {
     this.changes = all.filter(
       (change) => change.revision > since && change.key >= from && change.key < to,
     );
-    this.heldBytes =
+    const bytes =
       rows.keys.reduce((sum, key) => sum + ROW_BYTES + key.length, rows.bytes.length) +
       this.changes.reduce(
         (sum, change) => sum + changeBytes(change),
         PAGE_BYTES + from.length + to.length,
       );
+    this.heldBytes = Math.max(bytes, Math.floor(LEAST_SHARE * THRESHOLDS.page.bytesMax));
   }
 
   /** The changes that separate `rows` from `revision`, which may be earlier or later. */

@@ -1,8 +1,9 @@
 /** N361: learns the size of a range from its pages as they are read, so that one beyond the budget stays out. */
-import { putNewest } from "@caucus/base";
 import type { Span } from "./page.ts";
 
-const RANGES_MAX = 1_000;
+/** Of all that is remembered: about 1,000 ranges, or fewer with long keys. */
+const BYTES_MAX: number = 256 * 1_024;
+const RANGE_BYTES = 160;
 
 /** What has been read of the ranges with one end. Clients that page keep the end, and move the start. */
 export interface KnownRange {
@@ -15,6 +16,7 @@ export interface KnownRange {
 
 export class RangeSizes {
   readonly #ranges = new Map<string, KnownRange>();
+  #heldBytes = 0;
 
   /** How to keep what a read of the span loads. `proven`: its keys have been read before. */
   admission(
@@ -38,16 +40,27 @@ export class RangeSizes {
     budgetBytes: number,
   ): Span | undefined {
     const name = `${form} ${to}`;
-    let known = this.#ranges.get(name);
-    if (known === undefined) {
-      known = { from, reached: from, bytes: 0 };
-      putNewest(this.#ranges, name, known, RANGES_MAX);
-    }
-    if (from < known.from) known.from = from;
-    if (reached <= known.reached) return undefined;
+    const before = this.#ranges.get(name);
+    const known = before ?? { from, reached: from, bytes: 0 };
+    if (before === undefined) this.#ranges.set(name, known);
+    else this.#heldBytes -= heldBytesOf(name, before);
     const didFit = known.bytes <= budgetBytes;
-    known.reached = reached;
-    known.bytes += bytes;
+    if (from < known.from) known.from = from;
+    if (reached > known.reached) [known.reached, known.bytes] = [reached, known.bytes + bytes];
+    this.#heldBytes += heldBytesOf(name, known);
+    this.#shrink();
     return didFit && known.bytes > budgetBytes ? { from: known.from, to } : undefined;
   }
+
+  #shrink(): void {
+    for (const [name, oldest] of this.#ranges) {
+      if (this.#heldBytes <= BYTES_MAX) break;
+      this.#ranges.delete(name);
+      this.#heldBytes -= heldBytesOf(name, oldest);
+    }
+  }
+}
+
+function heldBytesOf(name: string, { from, reached }: KnownRange): number {
+  return RANGE_BYTES + name.length + from.length + reached.length;
 }

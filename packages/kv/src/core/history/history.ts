@@ -118,6 +118,16 @@ export function readEvents(
   return rows.map(eventsIn);
 }
 
+/** Like {@link readEvents} without a limit. A part can have 1,000 events, so it is decoded only when it is taken. */
+export function* eventsFrom(reader: StateReader, from: EventPlace): Generator<RevisionEvents> {
+  const last = readCounters(reader).revision;
+  const count = last + 1 - from.revision;
+  const isNear = from.part === 0 && count <= POINT_READS_MAX;
+  const small = isNear ? readSmallRevisions(reader, from.revision, count) : undefined;
+  if (small !== undefined) yield* small;
+  else for (const row of eventRows(reader, from, last)) yield eventsIn(row);
+}
+
 /** The latest revisions are mostly still in memory, whereas a scan must also search the database. */
 const POINT_READS_MAX = 8;
 /** A part is followed by another only after 1,000 events or 64 KiB, so a smaller one is a whole revision. */
