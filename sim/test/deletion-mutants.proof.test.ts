@@ -38,7 +38,7 @@ const MUTANTS: readonly (readonly [name: string, file: string, finder: string, p
     "a backup does not wait",
     NODES,
     "N356: a backup without a timeout",
-    node("backup/node-backups", "needsAllKeys: !isLocal", "needsAllKeys: false"),
+    node("backup/node-backups", "service.completeHistory(options)", "service.history(options)"),
   ],
   [
     "a restore leaves a deletion open",

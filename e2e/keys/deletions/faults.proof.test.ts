@@ -131,7 +131,13 @@ async function takeCopies(scene: Scene): Promise<void> {
   const waiting = Promise.all([
     exported(at(caller)),
     caucus("backup", pathOf("backup"), at(caller)),
-    caucus("export", "--etcd-snapshot", pathOf("live.db"), at(leader)),
+    caucus(
+      "export",
+      "--etcd-snapshot",
+      pathOf("live.db"),
+      "--accept-losses=later-writes",
+      at(leader),
+    ),
     run("etcdctl", `--endpoints=${etcdOf(leader).apiAddress}`, "snapshot", "save", pathOf("saved")),
   ]);
   waiting.catch(() => {});
