@@ -90,7 +90,7 @@ export function readStoredPage(
   // Even without a look at the keys, this checks the revision, and tells it to the view.
   const small = readers.threads && inPlace(pageSize === "large" ? () => undefined : findSmall);
   if (small !== undefined) return small;
-  if (!readers.wake()) return inPlace(findWhole) as StoredPage;
+  if (!readers.wake(query.limit)) return inPlace(findWhole) as StoredPage;
   const scope = { state, revision: revision ?? latest, range: query, check };
   const moving = readers.onThread<StoredPage>(
     [LIST_PAGE, format ?? PACKED_ENTRIES],

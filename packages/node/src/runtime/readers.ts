@@ -33,6 +33,9 @@ export interface ReadScope {
 
 /** A read that ends within so many steps, of about a millisecond each, is not worth a thread. */
 const STEPS_IN_PLACE = 8;
+const STEP_KEYS = 500;
+/** Starting a thread takes several times as long as reading these, and most ranges are then in memory. */
+const KEYS_IN_PLACE = 10_000;
 
 export class Readers {
   /** Undefined for storage in memory. */
@@ -40,16 +43,24 @@ export class Readers {
   readonly #slices: Pick<TimeSlices, "call">;
   /** The database is known to have all of this revision. */
   #storedRevision = 0;
+  #keysInPlace = 0;
 
   constructor(slices: Pick<TimeSlices, "call">, threads?: ReaderThreads) {
     this.#slices = slices;
     this.threads = threads;
   }
 
-  /** Whether a thread runs. If none does, one is started, and the caller reads on by itself meanwhile. */
-  wake(): boolean {
-    if (this.threads?.size === 0) void this.threads.start();
-    return Boolean(this.threads?.size);
+  /**
+   * Whether a thread runs. If none does, the caller reads about so many `keys` by itself. Once that has added up, a
+   * thread is started.
+   */
+  wake(keys: number = KEYS_IN_PLACE): boolean {
+    if (this.threads?.size !== 0) return this.threads !== undefined;
+    this.#keysInPlace += keys;
+    if (this.#keysInPlace < KEYS_IN_PLACE) return false;
+    this.#keysInPlace = 0;
+    void this.threads.start();
+    return false;
   }
 
   /** Begins in place, and begins anew on a thread once the read has proved long. */
@@ -65,7 +76,7 @@ export class Readers {
         return steps.next();
       });
       if (step.done === true) return step.value;
-      if (taken >= moveAt && this.wake()) {
+      if (taken >= moveAt && this.wake(STEP_KEYS)) {
         const moved = await this.onThread<Result>([task], input, scope);
         if (moved !== undefined) return moved.result;
         moveAt = 4 * taken;
