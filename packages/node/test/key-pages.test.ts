@@ -254,6 +254,9 @@ test("N361: many small ranges that are read once leave those that are read again
   for (let at = 0; at < 5_000; at += 50) await misses({ from: keyOf(at), to: keyOf(at + 50) });
   assert.ok(pages.bytes < 1_400_000, `${pages.bytes} bytes`);
   assert.equal(await misses(under("hot")), 0);
+  fill("later", 300);
+  const passes = [await misses(under("later")), await misses(under("later"))];
+  assert.deepEqual([...passes, await misses(under("later"))], [3, 3, 0]);
 });
 
 test("N361: a range that needs more than half of the budget is in memory from its third pass on", async (t) => {
@@ -290,7 +293,7 @@ test("N361: the budget also limits the number of pages", async (t) => {
   fill("k", 3);
   await misses(under("k"));
   for (let at = 0; at < 500; at++) await list(under(`j/${at}`), 10);
-  assert.deepEqual([await misses(under("j/499")), await misses(under("j/0"))], [0, 1]);
+  assert.deepEqual([await misses(under("j/0")), await misses(under("j/499"))], [0, 1]);
 });
 
 test("N361: few sizes are remembered of ranges with long bounds", () => {

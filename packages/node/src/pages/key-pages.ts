@@ -73,6 +73,8 @@ export type Keep = (rows: Rows, revision: number, next: Uint8Array | undefined) 
 const SCATTERED_PAGES_MAX = 64;
 /** The recent changes get this fraction of the budget. */
 const RECENT_SHARE: number = 1 / 64;
+/** Probation counts as full from this fraction of its half on. */
+const FULL_SHARE = 0.9;
 /** About what the index takes for each key. */
 const KEY_BYTES = 100;
 
@@ -114,7 +116,9 @@ export class KeyPages {
   keeperOf({ name }: Form, range: KeyRange): Keep | undefined {
     const [span, table] = [spanOf(range), this.#table];
     const admission = this.#sizes.admission(name, span, budgetBytes());
-    if (admission === "none") return undefined;
+    // Keeping costs the main thread a copy, which is wasted if one page that nobody reads again replaces another.
+    const isFull = 2 * table.probationBytes >= FULL_SHARE * budgetBytes();
+    if (admission === "none" || (admission === "probation" && isFull)) return undefined;
     return (rows, revision, next) => {
       const isLate = !this.#follow() || table !== this.#table || revision < this.#recentSince;
       const loaded = { from: span.from, to: next ? latin1(next) : span.to };

@@ -35,6 +35,10 @@ export class PageTable {
     return this.#probation.bytes + this.#proven.bytes;
   }
 
+  get probationBytes(): number {
+    return this.#probation.bytes;
+  }
+
   get forms(): Iterable<string> {
     return this.#byForm.keys();
   }

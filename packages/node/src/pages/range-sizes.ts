@@ -1,5 +1,5 @@
 /** N361: learns the size of a range from its pages as they are read, so that one beyond the budget stays out. */
-import type { Span } from "./page.ts";
+import { END, type Span } from "./page.ts";
 
 /** Of all that is remembered: about 1,000 ranges, or fewer with long keys. */
 const BYTES_MAX: number = 256 * 1_024;
@@ -28,7 +28,10 @@ export class RangeSizes {
     if (known === undefined || from < known.from) return "probation";
     if (from >= known.reached) return known.bytes <= budgetBytes / 2 ? "probation" : "none";
     // Many clients read only the first keys of a large range.
-    return from === known.from || known.bytes <= budgetBytes ? "proven" : "none";
+    if (from === known.from) return "proven";
+    // Before anybody has reached its end, a client that follows another proves nothing of its size.
+    const bytesMax = known.reached === END ? budgetBytes : budgetBytes / 2;
+    return known.bytes <= bytesMax ? "proven" : "none";
   }
 
   /** Notes a read that got as far as `reached`. Returns the range if it has just proved too large. */

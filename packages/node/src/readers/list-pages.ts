@@ -71,7 +71,10 @@ export function readPage(
 
   const keep = pages.keeperOf(form, query);
   const finish = ({ rows, ...listing }: StoredPage): KeyListing => {
-    if (rows !== undefined) keep?.(rows, revision ?? listing.revision, listing.next);
+    if (rows !== undefined) {
+      keep?.(rows, revision ?? listing.revision, listing.next);
+      slices.owe(rows.bytes.length);
+    }
     pages.passed(form, query, passedOf(listing, rows !== undefined || isRowFormat(encoding)));
     if (rows === undefined) return listing;
     return shown(listing, [{ rows, start: 0, end: rows.keys.length }], encoding);
