@@ -63,7 +63,11 @@ export async function importFromEtcd(
       const shared = {
         level,
         // Nobody should stop the writers for a copy that will be refused.
-        approveStart: () => approve([]),
+        async approveStart(): Promise<void> {
+          // Whoever may not read the keys must hear of that first, and not of the users.
+          await source.revision();
+          await approve([]);
+        },
         // A dry run is made while the writers still run, and --follow has read the users last.
         approveCopy: async (copied: Followed) =>
           approve(
