@@ -20,19 +20,19 @@ const MUTANTS: readonly (readonly [name: string, file: string, finder: string, p
     "a list of changes has half a deletion",
     NODES,
     "N355: only requests and watches",
-    node("requests/store", 'options.range ? [onKeys("read", options.range)] : []', "[]"),
+    node("readers/history-changes", "checkPassed(guarded, range, until);", ""),
   ],
   [
     "a deleted claim is listed as a lock's holder",
     NODES,
     "N350: leases and locks",
-    kv("core/locks/lock-queue", "checkPassed(reader, claimRange(lock));", ""),
+    kv("core/deletions/guarded-reader", 'kind === "queue"', "false"),
   ],
   [
     "a lease that has ended with its key is listed",
     NODES,
     "N350: leases and locks",
-    node("replica/lease-reads", " || isDisposable === true", ""),
+    node("replica/lease-reads", "!hasEndedWithKey(state, record.lease, record)", "true"),
   ],
   [
     "a backup does not wait",
