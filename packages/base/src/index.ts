@@ -78,7 +78,7 @@ export { Semaphore } from "./semaphore.ts";
 export { shellWord } from "./shell-word.ts";
 export { SlabPool } from "./slab-pool.ts";
 export { finishSteps, type Steps, takeSteps } from "./steps.ts";
-export { compareTexts, latin1, lowerBound } from "./text-order.ts";
+export { compareTexts, END_TEXT, latin1, lowerBound } from "./text-order.ts";
 export { decodeLines, decodeText } from "./text-reader.ts";
 export { TickBudget } from "./tick-budget.ts";
 export { type Allowance, TokenBucket, TokenBuckets } from "./token-bucket.ts";

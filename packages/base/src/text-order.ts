@@ -7,6 +7,9 @@ export function latin1(key: Uint8Array): string {
   return String.fromCharCode.apply(null, key as unknown as number[]);
 }
 
+/** Sorts after every result of {@link latin1}. */
+export const END_TEXT = "\u0100";
+
 /** Orders texts by their UTF-16 units. For texts with one unit per byte, this is the byte order. */
 export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : Number(a > b);

@@ -3,11 +3,19 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { createSeededRng, encodeUtf8, nextInteger } from "@caucus/base";
 import { scaled } from "@caucus/base/testing";
-import { entriesOf, findPage, type KeyRange, readTransaction, THRESHOLDS } from "@caucus/kv";
+import {
+  entriesOf,
+  findPage,
+  type KeyRange,
+  keyAfter,
+  readTransaction,
+  THRESHOLDS,
+} from "@caucus/kv";
 import { KeyPages } from "../src/pages/key-pages.ts";
 import { PageTable } from "../src/pages/page-table.ts";
 import { RangeSizes } from "../src/pages/range-sizes.ts";
 import { readPage } from "../src/readers/list-pages.ts";
+import { PACKED_ENTRIES } from "../src/readers/packed-records.ts";
 import { GUARD } from "../src/replica/state-reads.ts";
 import { LongReads } from "../src/requests/long-reads.ts";
 import { Readers } from "../src/runtime/readers.ts";
@@ -257,6 +265,45 @@ test("N361: many small ranges that are read once leave those that are read again
   fill("later", 300);
   const passes = [await misses(under("later")), await misses(under("later"))];
   assert.deepEqual([...passes, await misses(under("later"))], [3, 3, 0]);
+});
+
+test("N361: a client that goes on after its last key proves no page", async (t) => {
+  const { fill, list, misses } = sceneOf(t, { budgetBytes: 2_000_000 });
+  fill("k", 600);
+  fill("j", 600);
+  for (let at = 0; at < 600; at += 300) {
+    const from = at === 0 ? keyOf(0) : keyAfter(keyOf(at - 1));
+    await list({ from, to: under("k").to }, 300);
+  }
+  await misses(under("j"), 600);
+  assert.equal(await misses({ from: keyOf(0), to: keyOf(300) }, 300), 1);
+});
+
+test("N360: a large page is kept without a copy, and is cut when it changes", async (t) => {
+  const { data, fill, list, misses } = sceneOf(t);
+  fill("k", 1_000);
+  const loads = t.mock.method(PACKED_ENTRIES, "run");
+  const { encoded } = await list(under("k"), 1_000, { encoding: PACKED_ENTRIES });
+  const uses = t.mock.method(PageTable.prototype, "use");
+  await list(under("k"), 10);
+  assert.equal(uses.mock.calls[0]?.result?.rows.bytes, loads.mock.calls[0]?.result?.bytes);
+  assert.equal(encoded?.keys, 1_000);
+  for (let at = 0; at < 1_000; at += 2)
+    data.apply({ kind: "put", key: keyOf(at), value: Uint8Array.of(7) });
+  assert.equal(await misses(under("k")), 0);
+  assert.ok((uses.mock.calls.at(-1)?.result?.rows.keys.length as number) <= 128);
+});
+
+test("N221: the main thread formats few keys at once", async (t) => {
+  const { data, list } = sceneOf(t);
+  for (let at = 0; at < 3_000; at++)
+    data.apply({ kind: "put", key: keyOf(at), value: Uint8Array.of(1) });
+  const format = { module: "", name: "", run: (entries: readonly unknown[]) => entries.length };
+  const formatted = async () =>
+    (await list(under("k"), 3_000, { encoding: { format, argument: undefined } })).encoded?.page;
+  const loaded = await formatted();
+  await list(under("k"), 3_000);
+  assert.deepEqual([loaded, await formatted()], [1_000, 1_000]);
 });
 
 test("N361: a range that needs more than half of the budget is in memory from its third pass on", async (t) => {

@@ -1,5 +1,3 @@
-import { OptionProblems, type Partially } from "@caucus/base";
-
 /** All limits and timeouts of the transport. All are positive integers. */
 export interface RpcConfig {
   /** Time limit for connecting and for the handshake, in ms. A far address gets more (T34). */
@@ -38,8 +36,6 @@ export interface RpcConfig {
   readonly forwardBytesMax: number;
 }
 
-export type RpcOptions = Partially<RpcConfig>;
-
 export const RPC_DEFAULTS: RpcConfig = {
   handshakeTimeoutMs: 1_000,
   receiptTimeoutMs: 10_000,
@@ -60,13 +56,3 @@ export const RPC_DEFAULTS: RpcConfig = {
   forwardsMax: 4_096,
   forwardBytesMax: 32 * 1024 * 1024,
 };
-
-/**
- * @throws CaucusError `invalid_argument`, which lists every invalid option and its allowed values
- */
-export function resolveRpcConfig(options: RpcOptions = {}): RpcConfig {
-  const problems = new OptionProblems();
-  const config = problems.numbers(RPC_DEFAULTS, options);
-  problems.refuse();
-  return config;
-}

@@ -5,7 +5,7 @@ import { eventually } from "@caucus/base/testing";
 import type { ForwardedReply, ForwardedWrite } from "../src/calls/forwarded-write.ts";
 import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
 import type { NodeCallHandler } from "../src/calls/node-calls.ts";
-import { type RpcOptions, resolveRpcConfig } from "../src/rpc-config.ts";
+import { RPC_DEFAULTS, type RpcConfig } from "../src/rpc-config.ts";
 import { startMuteServer } from "./mute-server.ts";
 import { CLUSTER, keyOf, startNode, type TestNode } from "./test-node.ts";
 
@@ -21,8 +21,8 @@ async function start(calls: Partial<NodeCallHandler>): Promise<TestNode> {
   return node;
 }
 
-function client(limits: RpcOptions = {}): GrpcNodeCalls {
-  const calls = new GrpcNodeCalls(resolveRpcConfig(limits));
+function client(limits: Partial<RpcConfig> = {}): GrpcNodeCalls {
+  const calls = new GrpcNodeCalls({ ...RPC_DEFAULTS, ...limits });
   stops.push(() => calls.close());
   return calls;
 }

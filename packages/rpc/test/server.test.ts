@@ -10,7 +10,6 @@ import { eventually } from "@caucus/base/testing";
 import { numbered, RecordingHandler } from "@caucus/raft/testing";
 import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
 import { grpcStatusOf } from "../src/grpc/grpc-status.ts";
-import { RPC_DEFAULTS, resolveRpcConfig } from "../src/rpc-config.ts";
 import { connect, isOpen, startNode, type TestNode, type TestNodeOptions } from "./test-node.ts";
 
 const stops: (() => Promise<void> | void)[] = [];
@@ -215,20 +214,6 @@ test("T19: after close nothing keeps the process alive", async () => {
   const [code] = await once(child, "exit");
   clearTimeout(deadline);
   assert.equal(code, 0);
-});
-
-test("unknown and wrong options are refused by name", () => {
-  assert.deepEqual(resolveRpcConfig({ keepAliveMs: undefined }), RPC_DEFAULTS);
-  assert.equal(resolveRpcConfig({ keepAliveMs: 7 }).keepAliveMs, 7);
-  assert.throws(
-    () => resolveRpcConfig({ keepAliveMs: 0 }),
-    /keepAliveMs must be a positive integer, not 0/,
-  );
-  const typo = { keepAlive: 1 } as unknown as Parameters<typeof resolveRpcConfig>[0];
-  assert.throws(
-    () => resolveRpcConfig(typo),
-    /unknown option "keepAlive"; the options with numbers are handshakeTimeoutMs/,
-  );
 });
 
 test("no code is a success", () => {

@@ -13,8 +13,6 @@ import {
 } from "./list-formats.ts";
 import type { ReadableKeys } from "./readable-keys.ts";
 
-const BRACKET = 0x5b;
-
 /** What the pages of a list have shown so far; see `Found`. */
 interface Tally {
   /** Undefined until the last page. */
@@ -73,9 +71,9 @@ async function* joined(
     tally.hasSkipped ||= skips;
     tally.newest = Math.max(tally.newest, newest);
     if (bytes.length === 0) continue;
-    if (isEmpty) bytes[0] = BRACKET;
+    if (isEmpty) yield Buffer.from("[");
+    yield bytes.subarray(isEmpty ? 1 : 0);
     isEmpty = false;
-    yield bytes;
   }
   tally.count = list.keys;
   yield Buffer.from(isEmpty ? "[]" : "]");

@@ -2,7 +2,7 @@
  * N360: keeps the ranges that are read in memory, in the bytes that were asked for. No write does anything for it:
  * a read first follows the events since the last one (docs/design/pages.md).
  */
-import { latin1, MEMORY, partitionPoint } from "@caucus/base";
+import { END_TEXT, latin1, MEMORY, partitionPoint } from "@caucus/base";
 import {
   completeRecord,
   type EventPlace,
@@ -18,16 +18,7 @@ import {
   withoutValue,
 } from "@caucus/kv";
 import type { RowFormat } from "../runtime/page-format.ts";
-import {
-  type Change,
-  changeBytes,
-  cutOf,
-  END,
-  keyOf,
-  type Page,
-  type Span,
-  spanOf,
-} from "./page.ts";
+import { type Change, changeBytes, cutOf, keyOf, type Page, type Span, spanOf } from "./page.ts";
 import { PageTable } from "./page-table.ts";
 import { RangeSizes } from "./range-sizes.ts";
 import { type Cut, type Rows, rowsOf } from "./rows.ts";
@@ -116,7 +107,7 @@ export class KeyPages {
   keeperOf({ name }: Form, range: KeyRange): Keep | undefined {
     const [span, table] = [spanOf(range), this.#table];
     const admission = this.#sizes.admission(name, span, budgetBytes());
-    // Keeping costs the main thread a copy, which is wasted if one page that nobody reads again replaces another.
+    // Keeping costs an index and fresh memory, which are wasted if one page that nobody reads again replaces another.
     const isFull = 2 * table.probationBytes >= FULL_SHARE * budgetBytes();
     if (admission === "none" || (admission === "probation" && isFull)) return undefined;
     return (rows, revision, next) => {
@@ -130,7 +121,7 @@ export class KeyPages {
   /** Call this with each page that was read, from here or from the database. `bytes` are those of its form. */
   passed({ name }: Form, range: KeyRange, { after, bytes, keys }: PassedPage): void {
     if (keys === 0) return;
-    const [reached, size] = [after ? latin1(after) : END, bytes + KEY_BYTES * keys];
+    const [reached, size] = [after ? latin1(after) : END_TEXT, bytes + KEY_BYTES * keys];
     const tooLarge = this.#sizes.note(name, spanOf(range), reached, size, budgetBytes());
     if (tooLarge === undefined) return;
     for (const page of this.#table.within(name, tooLarge))
@@ -171,7 +162,7 @@ export class KeyPages {
     const isFull = (size: number): boolean =>
       keys === limit || (bytes + size > bytesMax && (isStrict || keys > 0));
     for (let from = span.from; from < span.to; ) {
-      const page = this.#table.around(form.name, from);
+      const page = this.#table.use(form.name, { from, to: span.to });
       const rows = page && this.#rowsAt(form, page, revision, effort);
       if (page === undefined || rows === undefined) {
         // Pages end at a key that existed then. If it still does, and would not fit, the answer is complete.
@@ -211,10 +202,7 @@ export class KeyPages {
   ): Rows | undefined {
     if (revision < page.since) return undefined;
     const changes = page.changesUntil(revision);
-    if (changes.length === 0) {
-      this.#table.touch(form.name, page);
-      return page.rows;
-    }
+    if (changes.length === 0) return page.rows;
     const changed = [...new Set(changes.map(({ key }) => key))].sort();
     effort.keys -= changed.length;
     if (effort.keys < 0) return undefined;

@@ -1,16 +1,8 @@
 /** The pages of all forms, in the order of their keys and within one budget. */
 import { partitionPoint } from "@caucus/base";
 import { THRESHOLDS } from "@caucus/kv";
-import { type Change, changeBytes, cutOf, Page, type Span } from "./page.ts";
+import { type Change, changeBytes, cutOf, type Loaded, Page, type Span } from "./page.ts";
 import { joinRows, type Rows } from "./rows.ts";
-
-/** What is known of rows that become pages; see {@link Page}. */
-export interface Loaded {
-  readonly rows: Rows;
-  readonly revision: number;
-  readonly since: number;
-  readonly changes: readonly Change[];
-}
 
 /** Pages in the order of their eviction, each with the name of its form. */
 class Queue {
@@ -63,17 +55,33 @@ export class PageTable {
     return this.#proven.forms.has(page);
   }
 
-  touch(form: string, page: Page): void {
-    this.#dequeue(page);
-    this.#enqueue(this.#proven, form, page);
+  /** The page in which a read of the span begins. */
+  use(form: string, { from, to }: Span): Page | undefined {
+    const found = this.around(form, from);
+    const mustCut = found !== undefined && found.changes.length > 0 && isLarge(found.rows);
+    if (mustCut) this.#replace(form, found, found);
+    const page = mustCut ? this.around(form, from) : found;
+    // A client that pages goes on just after the last key of a page, which is no second use of that page.
+    if (page !== undefined && (page.to >= to || from <= (page.rows.keys.at(-1) ?? from))) {
+      this.#dequeue(page);
+      this.#enqueue(this.#proven, form, page);
+    }
+    return page;
   }
 
-  /** Cuts the loaded rows of a span that no page overlaps into pages. */
-  add(
+  /** Adds the loaded rows of a span that no page overlaps. Large ones that all belong to it are not copied. */
+  add(form: string, span: Span, loaded: Loaded, isProven: boolean): void {
+    const { end, start } = cutOf(loaded.rows, span);
+    const isWhole = end - start === loaded.rows.keys.length && isLarge(loaded.rows);
+    if (isWhole) this.#insert(form, [new Page(span, loaded)], isProven);
+    else this.#cut(form, span, loaded, isProven);
+  }
+
+  #cut(
     form: string,
     span: Span,
     { changes, revision, rows, since }: Loaded,
-    isProven = false,
+    isProven: boolean,
   ): void {
     const { bytesMax, keysMax } = THRESHOLDS.page;
     const added: Page[] = [];
@@ -84,24 +92,28 @@ export class PageTable {
       while (end < Math.min(last.end, start + keysMax) && (rows.ends[end] as number) <= endBytes)
         end++;
       const to = end < last.end ? (rows.keys[end] as string) : span.to;
-      added.push(
-        new Page({ from, to }, joinRows([{ rows, start, end }]), revision, since, changes),
-      );
+      const part = joinRows([{ rows, start, end }]);
+      added.push(new Page({ from, to }, { rows: part, revision, since, changes }));
       [start, from] = [end, to];
     }
     this.#insert(form, added, isProven);
   }
 
-  /** Gives a page newer rows. One that has grown much is cut anew. */
+  /** Gives a page newer rows. */
   renew(form: string, page: Page, rows: Rows, revision: number): void {
-    const { bytesMax, changesMax, keysMax } = THRESHOLDS.page;
+    const { changesMax } = THRESHOLDS.page;
     const { changes } = page;
     // The older half of a long log makes room, unless the page still needs it.
     const since = Math.min(revision, changes.at(-1 - (changesMax >> 1))?.revision ?? page.since);
+    this.#replace(form, page, { rows, revision, since, changes });
+  }
+
+  /** Large rows are cut into pages, so that a change copies little. */
+  #replace(form: string, page: Page, loaded: Loaded): void {
+    const isProven = this.isProven(page);
     this.drop(page);
-    if (rows.keys.length > 2 * keysMax || rows.bytes.length > 2 * bytesMax)
-      this.add(form, page, { rows, revision, since, changes }, true);
-    else this.#insert(form, [new Page(page, rows, revision, since, changes)], true);
+    if (isLarge(loaded.rows)) this.#cut(form, page, loaded, isProven);
+    else this.#insert(form, [new Page(page, loaded)], isProven);
   }
 
   /** Tells the pages of a change. One that has had very many is cheaper to load again. */
@@ -112,7 +124,9 @@ export class PageTable {
       page.changes.push(change);
       page.heldBytes += changeBytes(change);
       this.#queueOf(page).bytes += changeBytes(change);
-      if (page.changes.length > THRESHOLDS.page.changesMax) this.drop(page);
+      if (page.changes.length <= THRESHOLDS.page.changesMax) continue;
+      if (isLarge(page.rows)) this.#replace(form, page, page);
+      else this.drop(page);
     }
   }
 
@@ -165,6 +179,11 @@ export class PageTable {
     queue.forms.delete(page);
     queue.bytes -= page.heldBytes;
   }
+}
+
+function isLarge({ bytes, keys }: Rows): boolean {
+  const { bytesMax, keysMax } = THRESHOLDS.page;
+  return keys.length > 2 * keysMax || (keys.length > 1 && bytes.length > 2 * bytesMax);
 }
 
 /** The place of the first page that ends after the key. */

@@ -1,5 +1,5 @@
 /** A span of keys as it was at one revision, with the changes that lead to its other revisions. */
-import { latin1, lowerBound } from "@caucus/base";
+import { END_TEXT, latin1, lowerBound } from "@caucus/base";
 import { type KeyRange, THRESHOLDS } from "@caucus/kv";
 import { type Cut, joinRows, type Rows } from "./rows.ts";
 
@@ -9,11 +9,8 @@ export interface Span {
   readonly to: string;
 }
 
-/** Above every key. */
-export const END = "\u0100";
-
 export function spanOf({ from, to }: KeyRange): Span {
-  return { from: latin1(from), to: to === undefined ? END : latin1(to) };
+  return { from: latin1(from), to: to === undefined ? END_TEXT : latin1(to) };
 }
 
 export function keyOf(text: string): Uint8Array {
@@ -38,7 +35,15 @@ export function changeBytes({ key }: Change): number {
   return CHANGE_BYTES + key.length;
 }
 
-export class Page implements Span {
+/** What is known of rows that become pages; see {@link Page}. */
+export interface Loaded {
+  readonly rows: Rows;
+  readonly revision: number;
+  readonly since: number;
+  readonly changes: readonly Change[];
+}
+
+export class Page implements Span, Loaded {
   readonly from: string;
   readonly to: string;
   readonly rows: Rows;
@@ -49,19 +54,13 @@ export class Page implements Span {
   readonly since: number;
   heldBytes: number;
 
-  constructor(
-    { from, to }: Span,
-    rows: Rows,
-    revision: number,
-    since: number,
-    all: readonly Change[],
-  ) {
+  constructor({ from, to }: Span, { changes, revision, rows, since }: Loaded) {
     [this.from, this.to, this.rows, this.revision, this.since] = [from, to, rows, revision, since];
-    this.changes = all.filter(
+    this.changes = changes.filter(
       (change) => change.revision > since && change.key >= from && change.key < to,
     );
     const bytes =
-      rows.keys.reduce((sum, key) => sum + ROW_BYTES + key.length, rows.bytes.length) +
+      rows.keys.reduce((sum, key) => sum + ROW_BYTES + key.length, rows.bytes.buffer.byteLength) +
       this.changes.reduce(
         (sum, change) => sum + changeBytes(change),
         PAGE_BYTES + from.length + to.length,
@@ -102,7 +101,7 @@ export class Page implements Span {
 
 export function cutOf(rows: Rows, { from, to }: Span): Cut {
   const { keys } = rows;
-  const start = from <= (keys[0] ?? END) ? 0 : lowerBound(keys, from);
+  const start = from <= (keys[0] ?? END_TEXT) ? 0 : lowerBound(keys, from);
   const end = to > (keys.at(-1) ?? "") ? keys.length : lowerBound(keys, to);
   return { rows, start, end: Math.max(start, end) };
 }

@@ -1,5 +1,6 @@
 /** N361: learns the size of a range from its pages as they are read, so that one beyond the budget stays out. */
-import { END, type Span } from "./page.ts";
+import { END_TEXT } from "@caucus/base";
+import type { Span } from "./page.ts";
 
 /** Of all that is remembered: about 1,000 ranges, or fewer with long keys. */
 const BYTES_MAX: number = 256 * 1_024;
@@ -30,7 +31,7 @@ export class RangeSizes {
     // Many clients read only the first keys of a large range.
     if (from === known.from) return "proven";
     // Before anybody has reached its end, a client that follows another proves nothing of its size.
-    const bytesMax = known.reached === END ? budgetBytes : budgetBytes / 2;
+    const bytesMax = known.reached === END_TEXT ? budgetBytes : budgetBytes / 2;
     return known.bytes <= bytesMax ? "proven" : "none";
   }
 

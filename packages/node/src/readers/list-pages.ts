@@ -12,9 +12,10 @@ import { type FoundRows, formOf, type KeyPages, type PassedPage } from "../pages
 import { keyOf } from "../pages/page.ts";
 import { bytesOf, type Cut } from "../pages/rows.ts";
 import { checkRevision } from "../replica/state-reads.ts";
-import type { PageEncoding, RowFormat, RowPage } from "../runtime/page-format.ts";
+import { isRowFormat, type PageEncoding, type RowPage } from "../runtime/page-format.ts";
 import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
 import {
+  isWanted,
   type PageQuery,
   type PageScope,
   readStoredPage,
@@ -22,6 +23,9 @@ import {
   type StoredPage,
   type StoredPageContext,
 } from "./stored-page.ts";
+
+/** What the main thread decodes and formats in about a millisecond. */
+const FORMATTED_KEYS_MAX = 1_000;
 
 export interface PageContext extends StoredPageContext {
   readonly pages: KeyPages;
@@ -52,17 +56,21 @@ export function readPage(
   if (limit === 1) return readStoredPage(context, query, options, scope);
 
   const form = formOf(isRowFormat(encoding) ? encoding : PACKED_ENTRIES, keysOnly);
+  const isFormatted = encoding !== undefined && !isRowFormat(encoding);
+  const keysMax = Math.min(limit, Math.max(keysMin, FORMATTED_KEYS_MAX));
+  const ofPages = isFormatted ? { ...query, limit: keysMax } : query;
   const latest = currentRevision(state);
   const find = (base: StateReader): FoundRows | undefined => {
     // Otherwise the view has a snapshot, of a revision that is compacted.
     if (base !== store) return undefined;
     checkRevision(state, revision);
-    return pages.find(form, query, revision ?? latest);
+    return pages.find(form, ofPages, revision ?? latest);
   };
   const found = view === undefined ? find(store) : view.read(revision ?? latest, find);
   if (found !== undefined) {
-    const isWanted = found.next === undefined || found.keys >= keysMin;
-    const taken = isWanted ? found : { cuts: [], keys: 0, bytes: 0, next: from, nextBytes: 0 };
+    const taken = isWanted(query, found.keys, found.next)
+      ? found
+      : { cuts: [], keys: 0, bytes: 0, next: from, nextBytes: 0 };
     slices.owe(taken.bytes);
     const listing = listingOf(taken, latest);
     pages.passed(form, query, passedOf(listing, true));
@@ -79,7 +87,9 @@ export function readPage(
     if (rows === undefined) return listing;
     return shown(listing, [{ rows, start: 0, end: rows.keys.length }], encoding);
   };
-  const stored = readStoredPage(context, query, options, scope, keep && form.format);
+  const stored = keep
+    ? readStoredPage(context, ofPages, options, scope, form.format)
+    : readStoredPage(context, query, options, scope);
   return stored instanceof Promise ? stored.then(finish) : finish(stored);
 }
 
@@ -110,10 +120,6 @@ function passedOf({ encoded, entries, next }: KeyListing, hasRows: boolean): Pas
     bytes: page?.bytes.length ?? encoded?.bytes ?? ofEntries,
     after: next && lastKey ? keyAfter(lastKey) : next,
   };
-}
-
-function isRowFormat(encoding: PageEncoding | undefined): encoding is RowFormat {
-  return encoding !== undefined && !("format" in encoding);
 }
 
 /** Whoever wants no rows gets the packed ones decoded. */

@@ -6,7 +6,13 @@ import type { RowsQuery } from "../pages/key-pages.ts";
 import { type Rows, rowsOf } from "../pages/rows.ts";
 import { checkRevision, type Guard } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
-import type { EncodedRows, PageFormat, RowFormat, RowPage } from "../runtime/page-format.ts";
+import {
+  type EncodedRows,
+  isRowFormat,
+  type PageFormat,
+  type RowFormat,
+  type RowPage,
+} from "../runtime/page-format.ts";
 import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
 
 /** Such a page takes about as long as the way to a thread and back. */
@@ -67,7 +73,7 @@ export function readStoredPage(
   const state = guard(store);
   const { keysOnly, revision } = asked;
   const encoding = indexed ?? wanted;
-  const plain = encoding !== undefined && "format" in encoding ? encoding : undefined;
+  const plain = isRowFormat(encoding) ? undefined : encoding;
   const format = plain?.format ?? (encoding as RowFormat | undefined);
   const query: StoredQuery = Object.assign({}, asked, {
     limit: pageSize === "small" ? Math.min(asked.limit, SMALL_PAGE_KEYS) : asked.limit,
@@ -109,10 +115,18 @@ export function readStoredPage(
   });
 }
 
+/** Otherwise the page is answered as empty. */
+export function isWanted(
+  { keysMin }: PageQuery,
+  keys: number,
+  next: Uint8Array | undefined,
+): boolean {
+  return next === undefined || keys >= keysMin;
+}
+
 function findWhole(state: StateReader, query: PageQuery): FoundPage {
   const page = findPage(state, query, query.bytesMax, query.isStrict);
-  const isWanted = page.next === undefined || page.found.length >= query.keysMin;
-  return isWanted ? page : { found: [], next: query.from };
+  return isWanted(query, page.found.length, page.next) ? page : { found: [], next: query.from };
 }
 
 /** Undefined if the page is larger. Finding that out reads no large value. */

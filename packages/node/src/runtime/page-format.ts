@@ -28,6 +28,7 @@ export interface EncodedRows {
 
 /** A page of a list in a {@link RowFormat}. */
 export interface RowPage {
+  /** They may be those that the member keeps, so nobody may change them. */
   readonly bytes: Uint8Array;
   readonly lastKey: Uint8Array | undefined;
   /** The latest revision of any key; 0 if there is none. */
@@ -38,8 +39,14 @@ export type PageEncoding<Page = unknown> =
   | { readonly format: PageFormat<never, Page>; readonly argument: unknown }
   | (RowPage extends Page ? RowFormat : never);
 
-export function emptyPage<Page>(encoding: PageEncoding<Page>): Page {
-  if ("format" in encoding) return encoding.format.run([], encoding.argument as never, []);
+export function isRowFormat(encoding: PageEncoding | undefined): encoding is RowFormat {
+  return encoding !== undefined && !("format" in encoding);
+}
+
+export function emptyPage<Page>(given: PageEncoding<Page>): Page {
+  const encoding: PageEncoding = given;
+  if (!isRowFormat(encoding))
+    return encoding.format.run([], encoding.argument as never, []) as Page;
   return { bytes: new Uint8Array(0), lastKey: undefined, newest: 0 } satisfies RowPage as Page;
 }
 

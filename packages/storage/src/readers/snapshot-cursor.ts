@@ -1,4 +1,4 @@
-import { areEqualBytes } from "@caucus/base";
+import { areEqualBytes, END_TEXT } from "@caucus/base";
 import { compareBytes, isDataKey, keyAfter, type StateRange, type StateRecord } from "@caucus/kv";
 import { bytesToText } from "../bytes-text.ts";
 import type { DatabaseReads, RowIterator, TextScan } from "../database/engine.ts";
@@ -8,7 +8,6 @@ import {
   pooledStateKey,
   STATE_FROM,
 } from "../database/key-layout.ts";
-import { END_TEXT } from "../database/scans/sparse-ranges.ts";
 
 const PAGE_BYTES: number = 128 * 1024;
 /** A shorter scan would not repay a further iterator. */

@@ -4,7 +4,7 @@
  * the history leaves its keys in memory for those that follow (docs/design/state.md).
  */
 
-import { DecodeError, latin1, MEMORY, partitionPoint } from "@caucus/base";
+import { DecodeError, END_TEXT, latin1, MEMORY, partitionPoint } from "@caucus/base";
 import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
@@ -46,7 +46,7 @@ export class EventIndex {
    */
   find(range: KeyRange, from: EventPlace, last: number, limit: number): FoundEvents {
     const end = { revision: last + 1, part: 0 };
-    const texts = { from: latin1(range.from), to: range.to ? latin1(range.to) : "\u0100" };
+    const texts = { from: latin1(range.from), to: range.to ? latin1(range.to) : END_TEXT };
     const places: EventPlace[] = [];
     // No segment may span the parts that an open deletion has yet to write.
     const gap = openDeletion(this.#state);

@@ -28,9 +28,6 @@ export interface Piece {
   readonly keys: readonly string[] | undefined;
 }
 
-/** Sorts behind every key. */
-export const END_TEXT = "\u0100";
-
 /** Together, the keys of all ranges take at most 16 MiB. */
 const RANGES_MAX = 256;
 const RANGE_BYTES_MAX: number = 64 * 1_024;

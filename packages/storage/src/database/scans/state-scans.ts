@@ -1,6 +1,7 @@
+import { END_TEXT } from "@caucus/base";
 import type { StateRange, StateReader, StateRecord, Tally } from "@caucus/kv";
 import { bytesToText, textToBytes } from "../../bytes-text.ts";
-import { END_TEXT, type Piece, SLOW_MS, type SparseRange, SparseRanges } from "./sparse-ranges.ts";
+import { type Piece, SLOW_MS, type SparseRange, SparseRanges } from "./sparse-ranges.ts";
 
 /** A record and a byte explain this much time of a scan, which is several times the usual. */
 const RECORD_MS = 0.01;
