@@ -118,6 +118,11 @@ export class KeyPages {
     };
   }
 
+  /** Whether the range goes on where the furthest list of it has ended. */
+  isPaging({ name }: Form, range: KeyRange): boolean {
+    return this.#sizes.hasReached(name, spanOf(range));
+  }
+
   /** Call this with each page that was read, from here or from the database. `bytes` are those of its form. */
   passed({ name }: Form, range: KeyRange, { after, bytes, keys }: PassedPage): void {
     if (keys === 0) return;

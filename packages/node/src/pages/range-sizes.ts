@@ -35,6 +35,11 @@ export class RangeSizes {
     return known.bytes <= bytesMax ? "proven" : "none";
   }
 
+  /** Whether the span begins where the furthest read has ended. */
+  hasReached(form: string, { from, to }: Span): boolean {
+    return this.#ranges.get(`${form} ${to}`)?.reached === from;
+  }
+
   /** Notes a read that got as far as `reached`. Returns the range if it has just proved too large. */
   note(
     form: string,

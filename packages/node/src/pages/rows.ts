@@ -29,8 +29,16 @@ export function rowsOf(
   return { bytes, ends, keys, valueBytes, modRevisions };
 }
 
-export function bytesOf({ end, rows: { bytes, ends }, start }: Cut): Uint8Array {
+function bytesOf({ end, rows: { bytes, ends }, start }: Cut): Uint8Array {
   return bytes.subarray(ends[start - 1] ?? 0, ends[end - 1] ?? 0);
+}
+
+/** A copy, unless they are most of one buffer. So a slow client keeps little more alive than its response. */
+export function joinedBytes(cuts: readonly Cut[]): Uint8Array {
+  const pieces = cuts.map(bytesOf).filter(({ length }) => length > 0);
+  const [first] = pieces;
+  const isMost = pieces.length === 1 && first !== undefined && first.length >= 0.9 * first.buffer.byteLength;
+  return isMost ? first : Buffer.concat(pieces);
 }
 
 /** The result has memory of its own, so it keeps no larger buffer alive. */

@@ -10,7 +10,7 @@ import {
 import type { KeyListing, ListOptions } from "../api/key-values.ts";
 import { type FoundRows, formOf, type KeyPages, type PassedPage } from "../pages/key-pages.ts";
 import { keyOf } from "../pages/page.ts";
-import { bytesOf, type Cut } from "../pages/rows.ts";
+import { type Cut, joinedBytes } from "../pages/rows.ts";
 import { checkRevision } from "../replica/state-reads.ts";
 import { isRowFormat, type PageEncoding, type RowPage } from "../runtime/page-format.ts";
 import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
@@ -20,6 +20,7 @@ import {
   type PageScope,
   readStoredPage,
   SMALL_PAGE_BYTES,
+  SMALL_PAGE_KEYS,
   type StoredPage,
   type StoredPageContext,
 } from "./stored-page.ts";
@@ -70,12 +71,16 @@ export function readPage(
   if (found !== undefined) {
     const taken = isWanted(query, found.keys, found.next)
       ? found
-      : { cuts: [], keys: 0, bytes: 0, next: from, nextBytes: 0 };
+      : nothingFrom(from);
     slices.owe(taken.bytes);
     const listing = listingOf(taken, latest);
     pages.passed(form, query, passedOf(listing, true));
     return shown(listing, taken.cuts, encoding);
   }
+
+  // Looking whether a client that pages has reached its last keys would read every page's first keys twice.
+  if (pageSize === "small" && keysMin > SMALL_PAGE_KEYS && pages.isPaging(form, query))
+    return shown(listingOf(nothingFrom(from), latest), [], encoding);
 
   const keep = pages.keeperOf(form, query);
   const finish = ({ rows, ...listing }: StoredPage): KeyListing => {
@@ -93,6 +98,10 @@ export function readPage(
   return stored instanceof Promise ? stored.then(finish) : finish(stored);
 }
 
+function nothingFrom(next: Uint8Array): FoundRows {
+  return { cuts: [], keys: 0, bytes: 0, next, nextBytes: 0 };
+}
+
 function listingOf(
   { bytes, cuts, keys, next, nextBytes }: FoundRows,
   revision: number,
@@ -102,9 +111,8 @@ function listingOf(
     for (let at = start; at < end; at++) newest = Math.max(newest, rows.modRevisions[at] as number);
     if (end > start) last = rows.keys[end - 1];
   }
-  // A copy, so that a slow client keeps no page alive that has left the budget.
   const page: RowPage = {
-    bytes: Buffer.concat(cuts.map(bytesOf)),
+    bytes: joinedBytes(cuts),
     lastKey: last === undefined ? undefined : keyOf(last),
     newest,
   };
