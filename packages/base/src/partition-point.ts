@@ -4,12 +4,12 @@
  */
 export function partitionPoint<Item>(
   items: readonly Item[],
-  isBefore: (item: Item) => boolean,
+  isBefore: (item: Item, at: number) => boolean,
 ): number {
   let [low, high] = [0, items.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (isBefore(items[middle] as Item)) low = middle + 1;
+    if (isBefore(items[middle] as Item, middle)) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -291,7 +291,7 @@ test("N360: a large page is kept without a copy, and is cut when it changes", as
   for (let at = 0; at < 1_000; at += 2)
     data.apply({ kind: "put", key: keyOf(at), value: Uint8Array.of(7) });
   assert.equal(await misses(under("k")), 0);
-  assert.ok((uses.mock.calls.at(-1)?.result?.rows.keys.length as number) <= 128);
+  assert.ok((uses.mock.calls.at(-1)?.result?.rows.ends.length as number) <= 128);
 });
 
 test("N221: the main thread formats few keys at once", async (t) => {

@@ -21,7 +21,7 @@ import type { RowFormat } from "../runtime/page-format.ts";
 import { type Change, changeBytes, cutOf, keyOf, type Page, type Span, spanOf } from "./page.ts";
 import { PageTable } from "./page-table.ts";
 import { RangeSizes } from "./range-sizes.ts";
-import { type Cut, type Rows, rowsOf } from "./rows.ts";
+import { type Cut, keyAt, type Rows, rowsOf } from "./rows.ts";
 
 /** The bytes in which records are wanted. Each form has pages of its own. */
 export interface Form {
@@ -67,7 +67,7 @@ const RECENT_SHARE: number = 1 / 64;
 /** Probation counts as full from this fraction of its half on. */
 const FULL_SHARE = 0.9;
 /** About what the index takes for each key. */
-const KEY_BYTES = 100;
+const KEY_BYTES = 80;
 
 export class KeyPages {
   readonly #state: StateReader;
@@ -179,14 +179,14 @@ export class KeyPages {
       const { end, start } = cutOf(rows, { from, to: span.to });
       if (start === end && ++emptyPages > SCATTERED_PAGES_MAX) return undefined;
       for (let at = start; at < end; at++) {
-        const key = rows.keys[at] as string;
-        const nextBytes = key.length + (form.keysOnly ? 0 : (rows.valueBytes[at] as number));
+        const keyBytes = (rows.keyEnds[at] as number) - (rows.keyEnds[at - 1] ?? 0);
+        const nextBytes = keyBytes + (form.keysOnly ? 0 : (rows.valueBytes[at] as number));
         if (isFull(nextBytes))
           return {
             cuts: [...cuts, { rows, start, end: at }],
             keys,
             bytes,
-            next: keyOf(key),
+            next: keyOf(keyAt(rows, at)),
             nextBytes,
           };
         keys++;

@@ -1,8 +1,16 @@
 /** The pages of all forms, in the order of their keys and within one budget. */
 import { partitionPoint } from "@caucus/base";
 import { THRESHOLDS } from "@caucus/kv";
-import { type Change, changeBytes, cutOf, type Loaded, Page, type Span } from "./page.ts";
-import { joinRows, type Rows } from "./rows.ts";
+import {
+  type Change,
+  changeBytes,
+  cutOf,
+  endsBefore,
+  type Loaded,
+  Page,
+  type Span,
+} from "./page.ts";
+import { joinRows, keyAt, type Rows } from "./rows.ts";
 
 /** Pages in the order of their eviction, each with the name of its form. */
 class Queue {
@@ -62,7 +70,10 @@ export class PageTable {
     if (mustCut) this.#replace(form, found, found);
     const page = mustCut ? this.around(form, from) : found;
     // A client that pages goes on just after the last key of a page, which is no second use of that page.
-    if (page !== undefined && (page.to >= to || from <= (page.rows.keys.at(-1) ?? from))) {
+    if (
+      page !== undefined &&
+      (page.to >= to || from === page.from || !endsBefore(page.rows, from))
+    ) {
       this.#dequeue(page);
       this.#enqueue(this.#proven, form, page);
     }
@@ -72,7 +83,7 @@ export class PageTable {
   /** Adds the loaded rows of a span that no page overlaps. Large ones that all belong to it are not copied. */
   add(form: string, span: Span, loaded: Loaded, isProven: boolean): void {
     const { end, start } = cutOf(loaded.rows, span);
-    const isWhole = end - start === loaded.rows.keys.length && isLarge(loaded.rows);
+    const isWhole = end - start === loaded.rows.ends.length && isLarge(loaded.rows);
     if (isWhole) this.#insert(form, [new Page(span, loaded)], isProven);
     else this.#cut(form, span, loaded, isProven);
   }
@@ -91,7 +102,7 @@ export class PageTable {
       let end = Math.min(start + 1, last.end);
       while (end < Math.min(last.end, start + keysMax) && (rows.ends[end] as number) <= endBytes)
         end++;
-      const to = end < last.end ? (rows.keys[end] as string) : span.to;
+      const to = end < last.end ? keyAt(rows, end) : span.to;
       const part = joinRows([{ rows, start, end }]);
       added.push(new Page({ from, to }, { rows: part, revision, since, changes }));
       [start, from] = [end, to];
@@ -140,7 +151,7 @@ export class PageTable {
     pages?.splice(placeOf(pages, dropped[0]?.from ?? ""), dropped.length);
     for (const page of dropped) {
       this.#dequeue(page);
-      this.keys -= page.rows.keys.length;
+      this.keys -= page.rows.ends.length;
     }
   }
 
@@ -161,7 +172,7 @@ export class PageTable {
     pages.splice(placeOf(pages, added[0]?.from ?? ""), 0, ...added);
     for (const page of added) {
       this.#enqueue(isProven ? this.#proven : this.#probation, form, page);
-      this.keys += page.rows.keys.length;
+      this.keys += page.rows.ends.length;
     }
   }
 
@@ -181,9 +192,9 @@ export class PageTable {
   }
 }
 
-function isLarge({ bytes, keys }: Rows): boolean {
+function isLarge({ bytes, ends }: Rows): boolean {
   const { bytesMax, keysMax } = THRESHOLDS.page;
-  return keys.length > 2 * keysMax || (keys.length > 1 && bytes.length > 2 * bytesMax);
+  return ends.length > 2 * keysMax || (ends.length > 1 && bytes.length > 2 * bytesMax);
 }
 
 /** The place of the first page that ends after the key. */

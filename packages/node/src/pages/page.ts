@@ -1,9 +1,9 @@
 /** A span of keys as it was at one revision, with the changes that lead to its other revisions. */
-import { END_TEXT, latin1, lowerBound } from "@caucus/base";
+import { END_TEXT, latin1 } from "@caucus/base";
 import { type KeyRange, THRESHOLDS } from "@caucus/kv";
-import { type Cut, joinRows, type Rows } from "./rows.ts";
+import { type Cut, joinRows, keyAt, placeIn, type Rows } from "./rows.ts";
 
-/** As text, like the keys of {@link Rows}. `to` is exclusive. */
+/** As text, like the result of {@link keyAt}. `to` is exclusive. */
 export interface Span {
   readonly from: string;
   readonly to: string;
@@ -26,7 +26,7 @@ export interface Change {
 
 /** What V8 takes for the objects of a page, of a row besides its key, and of a change. */
 const PAGE_BYTES = 1_024;
-const ROW_BYTES = 64;
+const ROW_BYTES = 48;
 const CHANGE_BYTES = 80;
 /** A page counts as at least this share of a full one, because adding or dropping one moves all others. */
 const LEAST_SHARE: number = 1 / 8;
@@ -60,7 +60,9 @@ export class Page implements Span, Loaded {
       (change) => change.revision > since && change.key >= from && change.key < to,
     );
     const bytes =
-      rows.keys.reduce((sum, key) => sum + ROW_BYTES + key.length, rows.bytes.buffer.byteLength) +
+      rows.bytes.buffer.byteLength +
+      rows.keys.length +
+      ROW_BYTES * rows.ends.length +
       this.changes.reduce(
         (sum, change) => sum + changeBytes(change),
         PAGE_BYTES + from.length + to.length,
@@ -90,18 +92,26 @@ export class Page implements Span, Loaded {
     const cuts: Cut[] = [];
     let [start, taken] = [0, 0];
     for (const key of changed) {
-      const end = lowerBound(rows.keys, key);
+      const end = placeIn(rows, key);
       cuts.push({ rows, start, end });
-      if (newer.keys[taken] === key) cuts.push({ rows: newer, start: taken, end: ++taken });
-      start = rows.keys[end] === key ? end + 1 : end;
+      if (hasAt(newer, taken, key)) cuts.push({ rows: newer, start: taken, end: ++taken });
+      start = hasAt(rows, end, key) ? end + 1 : end;
     }
-    return joinRows([...cuts, { rows, start, end: rows.keys.length }]);
+    return joinRows([...cuts, { rows, start, end: rows.ends.length }]);
   }
 }
 
 export function cutOf(rows: Rows, { from, to }: Span): Cut {
-  const { keys } = rows;
-  const start = from <= (keys[0] ?? END_TEXT) ? 0 : lowerBound(keys, from);
-  const end = to > (keys.at(-1) ?? "") ? keys.length : lowerBound(keys, to);
+  const { length } = rows.ends;
+  const start = length === 0 || from <= keyAt(rows, 0) ? 0 : placeIn(rows, from);
+  const end = endsBefore(rows, to) ? length : placeIn(rows, to);
   return { rows, start, end: Math.max(start, end) };
+}
+
+export function endsBefore(rows: Rows, key: string): boolean {
+  return rows.ends.length === 0 || keyAt(rows, rows.ends.length - 1) < key;
+}
+
+function hasAt(rows: Rows, at: number, key: string): boolean {
+  return at < rows.ends.length && keyAt(rows, at) === key;
 }

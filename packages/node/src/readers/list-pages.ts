@@ -10,7 +10,7 @@ import {
 import type { KeyListing, ListOptions } from "../api/key-values.ts";
 import { type FoundRows, formOf, type KeyPages, type PassedPage } from "../pages/key-pages.ts";
 import { keyOf } from "../pages/page.ts";
-import { type Cut, joinedBytes } from "../pages/rows.ts";
+import { type Cut, joinedBytes, keyAt } from "../pages/rows.ts";
 import { checkRevision } from "../replica/state-reads.ts";
 import { isRowFormat, type PageEncoding, type RowPage } from "../runtime/page-format.ts";
 import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
@@ -69,9 +69,7 @@ export function readPage(
   };
   const found = view === undefined ? find(store) : view.read(revision ?? latest, find);
   if (found !== undefined) {
-    const taken = isWanted(query, found.keys, found.next)
-      ? found
-      : nothingFrom(from);
+    const taken = isWanted(query, found.keys, found.next) ? found : nothingFrom(from);
     slices.owe(taken.bytes);
     const listing = listingOf(taken, latest);
     pages.passed(form, query, passedOf(listing, true));
@@ -90,7 +88,7 @@ export function readPage(
     }
     pages.passed(form, query, passedOf(listing, rows !== undefined || isRowFormat(encoding)));
     if (rows === undefined) return listing;
-    return shown(listing, [{ rows, start: 0, end: rows.keys.length }], encoding);
+    return shown(listing, [{ rows, start: 0, end: rows.ends.length }], encoding);
   };
   const stored = keep
     ? readStoredPage(context, ofPages, options, scope, form.format)
@@ -109,7 +107,7 @@ function listingOf(
   let [newest, last]: [number, string | undefined] = [0, undefined];
   for (const { end, rows, start } of cuts) {
     for (let at = start; at < end; at++) newest = Math.max(newest, rows.modRevisions[at] as number);
-    if (end > start) last = rows.keys[end - 1];
+    if (end > start) last = keyAt(rows, end - 1);
   }
   const page: RowPage = {
     bytes: joinedBytes(cuts),

@@ -19,6 +19,9 @@ import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
 export const SMALL_PAGE_KEYS = 40;
 export const SMALL_PAGE_BYTES: number = 128 * 1024;
 
+/** Large values are scattered over the disk, so a page of them starts a reader thread soon. */
+const BYTES_LIKE_A_KEY = 100;
+
 type Encode = PageFormat<never, unknown>["run"];
 
 export interface StoredPageContext extends Pick<NodeContext, "readers" | "state"> {
@@ -96,7 +99,11 @@ export function readStoredPage(
   // Even without a look at the keys, this checks the revision, and tells it to the view.
   const small = readers.threads && inPlace(pageSize === "large" ? () => undefined : findSmall);
   if (small !== undefined) return small;
-  if (!readers.wake(query.limit)) return inPlace(findWhole) as StoredPage;
+  if (!readers.wake(query.limit)) {
+    const page = inPlace(findWhole) as StoredPage;
+    readers.wake((page.encoded?.bytes ?? 0) / BYTES_LIKE_A_KEY);
+    return page;
+  }
   const scope = { state, revision: revision ?? latest, range: query, check };
   const moving = readers.onThread<StoredPage>(
     [LIST_PAGE, format ?? PACKED_ENTRIES],
