@@ -53,6 +53,11 @@ const member = {
       ...optionalString,
       description: "Its name in the service registry.",
     },
+    is_removed: {
+      type: "boolean",
+      description:
+        "True if it says in gossip that it was removed from the cluster; otherwise absent.",
+    },
   },
 } as const;
 

@@ -1,6 +1,7 @@
 /** What every request passes before and after its route, in order. */
 
 import type { Socket } from "node:net";
+import { isForwarded } from "@caucus/agent";
 import type { Caller, Standing } from "@caucus/node";
 import {
   type Applicant,
@@ -23,7 +24,7 @@ import type { Gate } from "./auth/gate.ts";
 import type { HealthPort } from "./connections/health-port.ts";
 import { closeUnlessAnswerIsDue } from "./connections/idle-timer.ts";
 import { guardAgainstBrowsers } from "./hooks/browser-guard.ts";
-import { nameCluster } from "./hooks/cluster-header.ts";
+import { nameCluster, refuseAgentIfRemoved } from "./hooks/cluster-header.ts";
 import { objectionToTransfer } from "./hooks/declared/given-headers.ts";
 import { refuseForeignHost } from "./hooks/host-guard.ts";
 import { asksToWait, type RouteTable, UNKNOWN_ROUTE } from "./hooks/route-table.ts";
@@ -133,6 +134,9 @@ class HttpApplicant implements Applicant {
       guardAgainstBrowsers(config.corsOrigins, request, reply) ??
       refuseForeignHost(server, request, reply) ??
       relays?.upgrade(request, reply) ??
+      (isForwarded(request.headers)
+        ? refuseAgentIfRemoved(config.service, request, reply)
+        : undefined) ??
       keepExtraPlaceFree(connections, request, reply) ??
       etcdProbe?.(reply) ??
       routes.refuseUnknown(request, reply);

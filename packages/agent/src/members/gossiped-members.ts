@@ -62,7 +62,9 @@ export class GossipedMembers implements MemberSource {
    * no other member to turn to, one that still answers on its relay, or takes renewals, is not gone.
    */
   #nodes({ known }: MemberLinks): readonly GossipedNode[] {
-    const [nodes, nowMs] = [this.#gossip.members(), performance.now()];
+    // H253: a removed member lives, but its data no longer changes.
+    const nodes = this.#gossip.members().filter(({ isRemoved }) => !isRemoved);
+    const nowMs = performance.now();
     const members = nodes.filter(({ cluster }) => cluster !== undefined);
     if (members.length > 0) this.#known = members;
     this.#unseenMs = members.some(({ state }) => state === "live")

@@ -391,6 +391,8 @@ export interface KnownMember {
   readonly secretIds: readonly string[] | undefined;
   /** Its name in the service registry. */
   readonly registryName: string | undefined;
+  /** True if it says in gossip that it was removed from the cluster; otherwise absent. */
+  readonly isRemoved: boolean | undefined;
 }
 export const readKnownMember: Read<KnownMember> = objectOf({
   id: ["id", text],
@@ -410,6 +412,7 @@ export const readKnownMember: Read<KnownMember> = objectOf({
   securityMode: ["security_mode", optional(oneOf("mixed", "required"))],
   secretIds: ["secret_ids", optional(listOf(text))],
   registryName: ["registry_name", optional(text)],
+  isRemoved: ["is_removed", optional(boolean)],
 });
 
 export interface MembersAnswer {

@@ -4,7 +4,7 @@
  * of any other cluster then refuse the request.
  */
 import { CaucusError } from "@caucus/base";
-import type { NodeInspection } from "@caucus/node";
+import { ASKS_OTHERS_HEADER, type NodeInspection } from "@caucus/node";
 import type { RouteReply, RouteRequest } from "@caucus/server/http";
 
 export const CLUSTER_HEADER = "Caucus-Cluster";
@@ -25,7 +25,22 @@ export function nameCluster(
 }
 
 /**
- * The same for a message on a WebSocket. What it opens lasts, so a node without a cluster refuses it
+ * H253: an agent's client does not know which member answers, so it would take the data and the rights
+ * that a removed one has kept for those of the cluster. The caller may be a stranger, and gets no details.
+ */
+export function refuseAgentIfRemoved(
+  { isRemoved }: Pick<NodeInspection, "isRemoved">,
+  { headers }: RouteRequest,
+  reply: RouteReply,
+): RouteReply | undefined {
+  if (isRemoved !== true) return undefined;
+  const message = "the member that was asked can't answer for its cluster; its /readyz says why";
+  const outcome = ASKS_OTHERS_HEADER in headers ? undefined : "not_applied";
+  return reply.send(new CaucusError("unavailable", message, { outcome }));
+}
+
+/**
+ * Like {@link nameCluster} for a message on a WebSocket. What it opens lasts, so a node without a cluster refuses it
  * too: it may join another one later.
  * @throws CaucusError `wrong_cluster` or `unavailable`
  */

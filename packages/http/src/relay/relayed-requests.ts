@@ -25,7 +25,7 @@ import {
 } from "@caucus/server/http";
 import type { FastifyInstance } from "fastify";
 import { callOf } from "../auth/calls.ts";
-import { nameCluster } from "../hooks/cluster-header.ts";
+import { nameCluster, refuseAgentIfRemoved } from "../hooks/cluster-header.ts";
 import type { Measure } from "../hooks/http-series.ts";
 import { asksToWait } from "../hooks/route-table.ts";
 import type { HttpServerConfig } from "../options.ts";
@@ -172,7 +172,9 @@ export class RelayedRequests {
     return {
       context: request.context,
       backlog: this.#backlog,
-      screen: () => nameCluster(config.service, request, reply) === undefined,
+      screen: () =>
+        (nameCluster(config.service, request, reply) ??
+          refuseAgentIfRemoved(config.service, request, reply)) === undefined,
       reply,
       authenticate: () => server.authenticate(callOf(request)),
       takeSlot: () => this.#takeSlot(reply),

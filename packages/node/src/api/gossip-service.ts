@@ -39,6 +39,8 @@ export interface GossipedNode {
    * The cluster to which the node's own cluster has yielded, if any. The node then serves nothing.
    */
   readonly yieldsTo: string | undefined;
+  /** Set if the node says that it was removed from its cluster. Its data then no longer changes. */
+  readonly isRemoved?: true;
 }
 
 /** The Raft cluster that the seeds of a node stand for. */

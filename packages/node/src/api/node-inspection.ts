@@ -92,6 +92,8 @@ export interface NodeInspection<Status = NodeStatus | AgentStatus> {
   readonly cluster: string | undefined;
   /** Whether `status().state` is `poisoned`. Costs next to nothing, unlike the whole status. */
   readonly isPoisoned: boolean;
+  /** True once this member knows that it was removed from its cluster. */
+  readonly isRemoved?: boolean;
   status(): Status;
   /**
    * A cheap signal of change: a text that stays the same only while state, role, term, leader,

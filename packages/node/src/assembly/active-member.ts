@@ -39,6 +39,7 @@ export interface ActiveMemberParts extends Omit<MemberContext, "routing" | "time
   readonly events: MemberEvents;
   readonly report: (traffic?: TrafficQuery) => MemberReport;
   readonly presencesRenewed: (nodes: readonly string[]) => void;
+  readonly removed: () => void;
   readonly outvoted: (verdict: string) => void;
   readonly whyRefused: () => ServiceRefusal | undefined;
 }

@@ -77,6 +77,10 @@ export class NodeGossip {
     else if (promises.cluster !== undefined) this.#running?.joinedCluster(promises.cluster);
   }
 
+  announceRemoval(): void {
+    this.#running?.wasRemoved();
+  }
+
   leave(): Promise<void> | undefined {
     return this.#running?.leave();
   }

@@ -61,6 +61,10 @@ export class MemberService extends Store implements MemberApi {
     return this.#parts.lifecycle.state === "poisoned";
   }
 
+  get isRemoved(): boolean {
+    return this.#parts.lifecycle.active?.joinLoop.isRemoved === true;
+  }
+
   knownNodes(): readonly KnownNode[] {
     return listNodes(this.#parts.state);
   }

@@ -107,11 +107,8 @@ export class RaftRunner {
     const peerDown = new LateCall<[MemberKey]>();
     const isStuck = new LateCall<[], boolean>();
     const leasesWritten = new LateCall<[Iterable<StateChange>]>();
-    const { startCounter } = node.identity.current;
-    const transport = node.rpc.openTransport(
-      { member: self, cluster, startCounter },
-      peerDown.call,
-    );
+    const own = { member: self, cluster, startCounter: node.identity.current.startCounter };
+    const transport = node.rpc.openTransport(own, peerDown.call);
     const applied = new AppliedWaits(node.deadlines, isStuck.call);
     const raft = new RaftMember({
       ...node,
@@ -165,6 +162,7 @@ export class RaftRunner {
       measuredRoundTrip: (label, tookMs) => metrics.measuredRoundTrip(label, tookMs),
       presencesRenewed: (nodes) => registry.renewed(nodes),
       outvoted: (verdict) => this.#outvoted(raft, verdict),
+      removed: () => gossip.announceRemoval(),
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),
     });

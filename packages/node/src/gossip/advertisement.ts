@@ -29,6 +29,7 @@ const KEYS = {
   rpcAddress: `${RESERVED_PREFIX}rpc_addr`,
   cluster: `${RESERVED_PREFIX}cluster`,
   yieldsTo: `${RESERVED_PREFIX}yields_to`,
+  removed: `${RESERVED_PREFIX}removed`,
   securityMode: `${RESERVED_PREFIX}security_mode`,
   secretIds: `${RESERVED_PREFIX}secret_ids`,
 } as const;
@@ -82,6 +83,9 @@ export function advertisedCluster(cluster: string): Readonly<Record<string, stri
   return { [KEYS.cluster]: cluster };
 }
 
+/** N48: the key that a member adds once it knows of its removal. */
+export const ADVERTISED_REMOVAL: Readonly<Record<string, string>> = { [KEYS.removed]: "true" };
+
 /**
  * N44: the key that a node deletes, and those that it sets, once its cluster yields to `cluster`.
  */
@@ -126,6 +130,7 @@ export interface ReadAdvertisement {
   readonly apiAddress: string | undefined;
   readonly etcdAddress?: string;
   readonly failing?: string;
+  readonly isRemoved?: true;
   readonly version: string | undefined;
   readonly label: number | undefined;
   readonly key: string | undefined;
@@ -201,6 +206,7 @@ export function readAdvertisement(get: Get): ReadAdvertisement {
   const failing = get(FAILING_KEY)?.slice(0, FAILING_LENGTH_MAX);
   return {
     ...(failing ? { failing } : {}),
+    ...(get(KEYS.removed) === "true" ? { isRemoved: true } : {}),
     ...(etcdAddress === undefined ? {} : { etcdAddress }),
     service: readService(get(SERVICE_KEY)),
     apiAddress: address(KEYS.apiAddress),

@@ -17,6 +17,7 @@ import type {
 } from "../api/gossip-service.ts";
 import type { ServiceInfo } from "../api/service-info.ts";
 import {
+  ADVERTISED_REMOVAL,
   advertisedCluster,
   advertisedSecurity,
   advertisedYield,
@@ -214,6 +215,10 @@ export class ChitchatGossip implements GossipService {
   /** Announces that this node now belongs to the Raft cluster `cluster`. */
   joinedCluster(cluster: string): void {
     this.#say(advertisedCluster(cluster));
+  }
+
+  wasRemoved(): void {
+    this.#say(ADVERTISED_REMOVAL);
   }
 
   /** Announces that this node's Raft cluster yields to `cluster`. */

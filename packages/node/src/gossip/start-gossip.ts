@@ -52,6 +52,8 @@ export interface RunningGossip {
   readonly service: GossipService;
   /** Announces which Raft cluster this node now belongs to. */
   joinedCluster(cluster: string): void;
+  /** Announces that this node was removed from its Raft cluster. */
+  wasRemoved(): void;
   /** Announces that this node's Raft cluster yields to `cluster`. */
   yieldsTo(cluster: string): void;
   /** Calls `listener` when nodes come or go, and when one says something new about its cluster. */
@@ -118,6 +120,7 @@ export async function startGossip(
   return {
     service: gossip,
     joinedCluster: (cluster) => gossip.joinedCluster(cluster),
+    wasRemoved: () => gossip.wasRemoved(),
     yieldsTo: (cluster) => gossip.yieldsTo(cluster),
     onChange(listener) {
       chitchat.subscribeMembership(listener);

@@ -76,6 +76,7 @@ function memberBody(
     registry_name: inGossip
       ? nodeNameOf(inGossip.node_id, inGossip.gossip_advertise_addr)
       : (node?.registryName ?? null),
+    is_removed: node?.isRemoved,
     version: node?.version ?? null,
     security_mode: node?.securityMode ?? null,
     secret_ids: node?.secretIds ?? null,

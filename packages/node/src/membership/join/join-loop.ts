@@ -15,6 +15,8 @@ const LEADERLESS_MS = 3_000;
 
 export interface JoinLoopParts extends MemberContext {
   readonly joiner: Joiner;
+  /** Called once this member knows of its removal. */
+  readonly removed: () => void;
 }
 
 /**
@@ -87,6 +89,7 @@ export class JoinLoop {
     this.#isRemoved = true;
     this.#open = undefined;
     logger.warn(removalAdvice(self.label));
+    this.#parts.removed();
   }
 
   #isLeaderless(): boolean {
