@@ -71,27 +71,38 @@ const keys = {
   to: text("The first key after the range; default: the end of the key space."),
 } as const;
 
+const identity = answerOf({
+  user: {
+    ...optionalString,
+    description:
+      "root, user:NAME, token:NAME, jwt:SUBJECT or cert:NAME; null without a credential.",
+  },
+  roles,
+  token_id: optionalString,
+  expires_at_ms: date("When the credential expires"),
+  readable: {
+    type: ["array", "null"],
+    items: bodyOf([], keys),
+    description: "The keys that its roles may read, in order; null without a credential.",
+  },
+});
+
 export const whoamiSchema = {
   tags,
   summary: "Get the caller's identity.",
-  response: answerOrProblem(
-    "The user of your credential.",
-    answerOf({
-      user: {
-        ...optionalString,
-        description:
-          "root, user:NAME, token:NAME, jwt:SUBJECT or cert:NAME; null without a credential.",
+  description:
+    "A member without a leader answers by what it knows, but only if the caller has a permission that works there, such as `cluster:view`.",
+  response: answerOrProblem("The user of your credential.", {
+    ...identity,
+    properties: {
+      ...identity.properties,
+      rights: {
+        type: "array",
+        items: right,
+        description: "Its permissions on the cluster; absent without a credential.",
       },
-      roles,
-      token_id: optionalString,
-      expires_at_ms: date("When the credential expires"),
-      readable: {
-        type: ["array", "null"],
-        items: bodyOf([], keys),
-        description: "The keys that its roles may read, in order; null without a credential.",
-      },
-    }),
-  ),
+    },
+  }),
 } as const;
 
 export const canSchema = {

@@ -281,7 +281,7 @@ async function registerRoutes(
   registerDashboard(app, config);
   registerAdminRoutes(typed, context);
   registerSecretRoutes(typed, context);
-  registerAuthRoutes(typed, config);
+  registerAuthRoutes(typed, context);
   registerAuditRoutes(typed, config);
   registerRefusals(typed, context.server);
   registerLogLevelRoutes(typed, config);

@@ -74,6 +74,7 @@ export { keysOf, readConsulTxn } from "./core/consul/execute-consul-txn.ts";
 export { lockDelayMsOf, lockDelaysEndMs } from "./core/consul/lock-delays.ts";
 export {
   listConsulSessions,
+  listSessionLocks,
   readConsulHead,
   readConsulSession,
   type SessionLease,
@@ -358,6 +359,7 @@ export {
   type KeyGrant,
   limitsBy,
   type Principal,
+  RIGHTS,
   type Right,
   ROLES_MAX,
   type RoleRecord,

@@ -64,6 +64,7 @@ export {
   type Quota,
   type RecordIn,
   type RequiredPermission,
+  RIGHTS,
   type Right,
   ROLES_MAX,
   type RoleRecord,

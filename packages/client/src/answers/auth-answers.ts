@@ -22,6 +22,22 @@ export interface Identity {
         readonly to: string | undefined;
       }[]
     | undefined;
+  /** Its permissions on the cluster; absent without a credential. */
+  readonly rights:
+    | readonly (
+        | "gossip:read"
+        | "gossip:write"
+        | "registry:write"
+        | "cluster:view"
+        | "cluster:operate"
+        | "metrics"
+        | "backup"
+        | "leases:manage"
+        | "auth:manage"
+        | "history:compact"
+        | "registry:node"
+      )[]
+    | undefined;
 }
 export const readIdentity: Read<Identity> = objectOf({
   user: ["user", optional(text)],
@@ -38,6 +54,26 @@ export const readIdentity: Read<Identity> = objectOf({
           from: ["from", optional(text)],
           to: ["to", optional(text)],
         }),
+      ),
+    ),
+  ],
+  rights: [
+    "rights",
+    optional(
+      listOf(
+        oneOf(
+          "gossip:read",
+          "gossip:write",
+          "registry:write",
+          "cluster:view",
+          "cluster:operate",
+          "metrics",
+          "backup",
+          "leases:manage",
+          "auth:manage",
+          "history:compact",
+          "registry:node",
+        ),
       ),
     ),
   ],

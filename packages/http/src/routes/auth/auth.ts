@@ -27,15 +27,17 @@ import {
   onKeys,
   type RecordIn,
   type RequiredPermission,
+  RIGHTS,
   type TokenRecord,
   toHave,
   USER_PREFIXES,
 } from "@caucus/node";
 import { createToken } from "@caucus/security";
-import { changeAuth } from "@caucus/server";
+import { changeAuth, type Server } from "@caucus/server";
 import { invalid, plain, quote } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
+import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { namedRange, rangeBody, roleBody, roleRecord, tokenBody } from "./auth-bodies.ts";
 import { canHavePassword } from "./passwords.ts";
@@ -48,22 +50,27 @@ type AuthRequest = Pick<FastifyRequest, "caller" | "context"> & {
   readonly query: FromSchema<typeof listTokensSchema.querystring>;
 };
 
-export function registerAuthRoutes(app: TypedApp, config: HttpServerConfig): void {
+export function registerAuthRoutes(app: TypedApp, { config, server }: RouteContext): void {
   const tables = new AuthTables(config);
-  registerQuestions(app);
+  registerQuestions(app, server);
   registerTokens(app, tables);
   registerRolesAndUsers(app, tables);
   registerSettings(app, tables);
 }
 
-function registerQuestions(app: TypedApp): void {
+function registerQuestions(app: TypedApp, { waits }: Server): void {
   const access = "credential";
   app.get(
     "/api/auth/whoami",
     { access, kind: "auth", schema: whoamiSchema },
     async ({ caller }) => {
       const nobody = { user: null, roles: [], token_id: null, expires_at_ms: null, readable: null };
-      await caller.checkAnew([]);
+      await waits
+        .whileLed(undefined, {}, () => caller.checkAnew([]))
+        .catch((thrown: unknown) => {
+          // H254: whom a node serves without a quorum must also be able to sign in to it.
+          if (!RIGHTS.some((right) => caller.hasAtOnce([toHave(right)]))) throw thrown;
+        });
       const { permissions, principal } = caller;
       if (permissions === undefined || principal === undefined) return nobody;
       const { roles, token, user } = permissions;
@@ -73,6 +80,7 @@ function registerQuestions(app: TypedApp): void {
         token_id: token?.name ?? null,
         expires_at_ms: caller.acceptedUntilMs ?? (expiryOf(principal, permissions) || null),
         readable: permissions.ranges.read.map(rangeBody),
+        rights: RIGHTS.filter((right) => caller.denial([toHave(right)]) === undefined),
       };
     },
   );

@@ -15,10 +15,12 @@ import { keyAfter, prefixEnd } from "../../model/key-range.ts";
 import type { LeaseRecord } from "../../model/state-records.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { CONSUL_RECORD } from "../../wire/consul-codec.ts";
-import { readLease } from "../leases/lease-records.ts";
+import { listLeaseKeys, readLease } from "../leases/lease-records.ts";
+import type { LockListing } from "../locks/lock-queue.ts";
 import type { PendingState } from "../pending-state.ts";
 
 const NOTHING: Uint8Array = new Uint8Array(0);
+const HELD_KEYS_LISTED = 1_000;
 const EMPTY: ConsulHead = {
   index: 1,
   sessions: 0,
@@ -70,6 +72,29 @@ export function listConsulSessions(
     sessions: rows.map(({ key }) => readLease(reader, dependentLease(key)) as SessionLease),
     next: last && keyAfter(last.key),
   };
+}
+
+/**
+ * The keys that the next `limit` sessions hold, by node and session. A page ends with the session that
+ * takes it to `limit` keys, and has no more than {@link HELD_KEYS_LISTED} of one session.
+ */
+export function listSessionLocks(
+  reader: StateReader,
+  after: Uint8Array,
+  limit: number,
+): LockListing {
+  // `after` comes from a client, so it must not lead out of the rows of sessions.
+  const prefix = dependentsPrefix();
+  const from = Uint8Array.of(...prefix, ...after, 0);
+  const rows = reader.scan({ from, to: prefixEnd(prefix), limit });
+  const locks: LockListing["locks"][number][] = [];
+  for (const [at, { key }] of rows.entries()) {
+    const lease = dependentLease(key);
+    for (const lock of listLeaseKeys(reader, lease, NOTHING, HELD_KEYS_LISTED))
+      locks.push({ lock, lease, waiters: 0 });
+    if (locks.length >= limit || at === limit - 1) return { locks, next: key.slice(prefix.length) };
+  }
+  return { locks, next: undefined };
 }
 
 /** The `from` with which a list of all sessions, or of those on the node, goes on after this one. */
