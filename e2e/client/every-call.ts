@@ -99,6 +99,7 @@ export const EVERY_CALL: Readonly<Record<string, Call>> = {
     services.setMaintenance(INSTANCE, "r", options),
   "services.nodes": ({ services }, options) => services.nodes(options),
   "services.instancesOn": ({ services }, options) => services.instancesOn("n", options),
+  "services.ownNode": ({ services }, options) => services.ownNode(options),
   "services.setNodeMaintenance": ({ services }, options) =>
     services.setNodeMaintenance("n", "r", options),
   "services.removeNode": ({ services }, options) => services.removeNode("n", options),

@@ -151,6 +151,12 @@ export const listLocksSchema = {
   summary: "List the held locks and elections, sorted by name.",
   description: "Also takes the right to read all keys.",
   querystring: bodyOf([], {
+    of: {
+      type: "string",
+      enum: ["leases", "sessions"],
+      description:
+        "Default leases. With sessions, the keys that Consul's sessions hold, by node and session, and up to 1,000 of each. Such a page ends only between two sessions, may be empty, and knows no waiters.",
+    },
     after: { type: "string", description: "`next` of the previous page." },
     limit: { ...limit, description: `Maximum number of locks. ${limit.description}` },
     timeout_ms: timeoutMsSchema,

@@ -99,14 +99,23 @@ export const counts = {
   critical: { type: "integer" },
 } as const;
 
-export const serviceAnswer = answerOf({
+const hidden = integer(
+  "Further instances, which are hidden because their node has been down for long. Absent if 0.",
+);
+
+export const serviceFields = answerOf({
   name: text("In lower case."),
   index,
   ...counts,
   tags: { ...listOf(string), description: "Those of its instances; at most 64." },
 });
 
-export const nodeAnswer = answerOf({
+export const serviceAnswer = {
+  ...serviceFields,
+  properties: { ...serviceFields.properties, hidden },
+} as const;
+
+const nodeFields = answerOf({
   name: string,
   address: string,
   meta: texts,
@@ -119,6 +128,11 @@ export const nodeAnswer = answerOf({
   ...counts,
   checks: listOf(checkAnswer),
 });
+
+export const nodeAnswer = {
+  ...nodeFields,
+  properties: { ...nodeFields.properties, hidden },
+} as const;
 
 export const eventAnswer = answerOf({
   index: { type: "integer" },

@@ -15,6 +15,7 @@ import {
   more,
   nodeAnswer,
   serviceAnswer,
+  serviceFields,
   status,
   text,
 } from "./services-parts.ts";
@@ -59,6 +60,12 @@ const available = {
   description:
     "Only instances that should get traffic: none that is critical, nor, while the node is cut off, those that gossip says have failed.",
 } as const;
+const hidden = {
+  type: "string",
+  enum: ["true", "false"],
+  description:
+    "List instead the instances that are hidden, because their node has been down for long.",
+} as const;
 const compact = {
   type: "string",
   enum: ["true", "false"],
@@ -77,6 +84,9 @@ export const listServicesSchema = {
     "The API of the nodes is not listed, neither as `caucus` nor as the default `api_gateway`.",
   querystring: bodyOf([], {
     prefix: text("Only names that begin with this."),
+    search: text(
+      "Only services with this text in the name, or in the id, node, ADDRESS:PORT or a tag of an instance. Case does not matter.",
+    ),
     after: text("Only names after this one."),
     limit,
     consistency,
@@ -85,6 +95,13 @@ export const listServicesSchema = {
   response: answer("One page.", { services: listOf(serviceAnswer), more, index, cut_off: cutOff }),
 } as const;
 
+const instancePage = answerOf({
+  ...serviceFields.properties,
+  instances: listOf(instanceAnswer),
+  more,
+  cut_off: cutOff,
+});
+
 export const showServiceSchema = {
   tags,
   summary: "List a service's instances, sorted by node and id.",
@@ -92,6 +109,7 @@ export const showServiceSchema = {
   params: paramsOf({ name }),
   querystring: bodyOf([], {
     available,
+    hidden,
     tag,
     compact,
     after: text("Only instances after this one, written as NODE/ID."),
@@ -99,11 +117,9 @@ export const showServiceSchema = {
     consistency,
     ...waiting,
   }),
-  response: answer("One page. The counts and tags are those of the whole service.", {
-    ...serviceAnswer.properties,
-    instances: listOf(instanceAnswer),
-    more,
-    cut_off: cutOff,
+  response: answerOrProblem("One page. The counts and tags are those of the whole service.", {
+    ...instancePage,
+    properties: { ...instancePage.properties, hidden: serviceAnswer.properties.hidden },
   }),
 } as const;
 
@@ -181,7 +197,13 @@ export const showNodeSchema = {
   tags,
   summary: "Get a node and its service instances, sorted by id.",
   params: ofNode,
-  querystring: bodyOf([], { compact, after: text("Only ids after this one."), limit, consistency }),
+  querystring: bodyOf([], {
+    compact,
+    hidden,
+    after: text("Only ids after this one."),
+    limit,
+    consistency,
+  }),
   response: answer("One page.", {
     node: nodeAnswer,
     instances: listOf(instanceAnswer),
@@ -233,12 +255,13 @@ export const serviceHistorySchema = {
   response: answer("One page.", { events: listOf(eventAnswer), more }),
 } as const;
 
-const watchedService = answerOf({ ...serviceAnswer.properties, more });
+const watchedService = answerOf({ ...serviceFields.properties, more });
 
 export const serviceMessageSchema = {
   ...watchedService,
   properties: {
     ...watchedService.properties,
+    hidden: serviceAnswer.properties.hidden,
     instances: { ...listOf(instanceAnswer), description: "Only if they were asked for." },
   },
 } as const;

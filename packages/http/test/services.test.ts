@@ -337,3 +337,53 @@ test("H22: the metrics of the registry are documented, and count what the lists 
   }
   assert.match(text, /^caucus_registry_nodes\{state="up"\} 1\n.*^caucus_registry_cut_off 0$/ms);
 });
+
+test("a search finds a service by its name, and by the id, node, address or tag of an instance", async () => {
+  await call("PUT /api/services/Sought/instances/Needle", {
+    address: "fd00::7",
+    port: 25,
+    tags: ["zone=Z"],
+  });
+  const found = async (text: string) =>
+    (await call(`GET /api/services?search=${encodeURIComponent(text)}`)).services.map(
+      ({ name }) => name,
+    );
+  for (const text of ["OUGH", "needle", "fd00::7", "[fd00::7]:25", "zone=z"])
+    assert.deepEqual(await found(text), ["sought"], text);
+  assert.ok((await found(node.running.registry.nodeName)).includes("sought"));
+  assert.deepEqual(await found("fd00::8"), []);
+  await call("GET /api/services/sought?available=true&hidden=true", undefined, 400);
+});
+
+test("the keys that Consul's sessions hold are listed as locks, page by page", async () => {
+  const put = async (path: string) => (await node.api.send("PUT", `/v1/${path}`, {}, "{}")).json();
+  for (const keys of [["a", "b"], [], ["c"]]) {
+    const { ID: id } = await put("session/create");
+    for (const key of keys) await put(`kv/held/${key}?acquire=${id}`);
+  }
+  const page = async (after: string) =>
+    Object(await call(`GET /api/locks?of=sessions&limit=1&after=${after}`));
+  const names: string[] = [];
+  for (let after: string | null = ""; after !== null; ) {
+    const { locks, next } = await page(after);
+    names.push(...locks.map(({ name }: { name: string }) => name));
+    after = next;
+  }
+  assert.deepEqual([names.length, new Set(names)], [3, new Set(["held/a", "held/b", "held/c"])]);
+  assert.deepEqual((await page("____")).locks, []);
+});
+
+test("from state level 15, the event of a check that was set names its status", async () => {
+  await using old = await startRegistryNode({}, 14);
+  const body = { Node: "set", Address: "192.0.2.1", Check: { Name: "power", Status: "warning" } };
+  for (const [{ api }, reason] of [
+    [old, "check power was set"],
+    [node, "check power was set to warning"],
+  ] as const) {
+    await api.send("PUT", "/v1/catalog/register", {}, JSON.stringify(body));
+    assert.equal(
+      Object((await api.get("/api/registry/history?node=set")).json()).events[0].reason,
+      reason,
+    );
+  }
+});

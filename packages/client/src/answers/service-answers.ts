@@ -91,6 +91,8 @@ export interface ServiceSummary {
   readonly critical: number;
   /** Those of its instances; at most 64. */
   readonly tags: readonly string[];
+  /** Further instances, which are hidden because their node has been down for long. Absent if 0. */
+  readonly hidden: number | undefined;
 }
 export const readServiceSummary: Read<ServiceSummary> = objectOf({
   name: ["name", text],
@@ -99,6 +101,7 @@ export const readServiceSummary: Read<ServiceSummary> = objectOf({
   warning: ["warning", number],
   critical: ["critical", number],
   tags: ["tags", listOf(text)],
+  hidden: ["hidden", optional(number)],
 });
 
 /** One page. */
@@ -135,6 +138,8 @@ export interface InstancePage {
   readonly more: boolean;
   /** Whether the node hears no leader, so that its copy may be old. */
   readonly cutOff: boolean;
+  /** Further instances, which are hidden because their node has been down for long. Absent if 0. */
+  readonly hidden: number | undefined;
 }
 export const readInstancePage: Read<InstancePage> = objectOf({
   name: ["name", text],
@@ -146,6 +151,7 @@ export const readInstancePage: Read<InstancePage> = objectOf({
   instances: ["instances", listOf(readServiceInstance)],
   more: ["more", boolean],
   cutOff: ["cut_off", boolean],
+  hidden: ["hidden", optional(number)],
 });
 
 export interface ServiceMessage {
@@ -161,6 +167,8 @@ export interface ServiceMessage {
   readonly tags: readonly string[];
   /** Whether another page follows. */
   readonly more: boolean;
+  /** Further instances, which are hidden because their node has been down for long. Absent if 0. */
+  readonly hidden: number | undefined;
   /** Only if they were asked for. */
   readonly instances: readonly ServiceInstance[] | undefined;
 }
@@ -172,6 +180,7 @@ export const readServiceMessage: Read<ServiceMessage> = objectOf({
   critical: ["critical", number],
   tags: ["tags", listOf(text)],
   more: ["more", boolean],
+  hidden: ["hidden", optional(number)],
   instances: ["instances", optional(listOf(readServiceInstance))],
 });
 
@@ -238,6 +247,8 @@ export interface ServiceNode {
   readonly warning: number;
   readonly critical: number;
   readonly checks: readonly ServiceCheck[];
+  /** Further instances, which are hidden because their node has been down for long. Absent if 0. */
+  readonly hidden: number | undefined;
 }
 export const readServiceNode: Read<ServiceNode> = objectOf({
   name: ["name", text],
@@ -249,6 +260,7 @@ export const readServiceNode: Read<ServiceNode> = objectOf({
   warning: ["warning", number],
   critical: ["critical", number],
   checks: ["checks", listOf(readServiceCheck)],
+  hidden: ["hidden", optional(number)],
 });
 
 /** One page. */

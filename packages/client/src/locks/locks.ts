@@ -63,9 +63,16 @@ export interface Locks {
   observe(name: string, options?: LastingOptions): AsyncIterable<Holder | undefined>;
   /** Who holds a lock or leads now, and how many wait. */
   showLock(name: string, options?: CallOptions): Promise<LockView>;
-  /** One page of the locks that are held. `after` is the `next` of the previous one. */
+  /**
+   * One page of the locks that are held. `after` is the `next` of the previous one. `of: "sessions"` lists
+   * the keys that Consul's sessions hold.
+   */
   listLocks(
-    options?: CallOptions & { readonly after?: string | undefined; readonly limit?: number },
+    options?: CallOptions & {
+      readonly after?: string | undefined;
+      readonly limit?: number;
+      readonly of?: "leases" | "sessions";
+    },
   ): Promise<LockPage>;
 }
 
@@ -95,9 +102,9 @@ export function locksOf(loop: RequestLoop): Locks {
     elect,
     lock: (name, work, options) => elect(name, "", work, options),
     observe: (name, options) => observeHolder(loop.unqueued, name, options),
-    listLocks: ({ after, limit, ...call } = {}) =>
+    listLocks: ({ after, limit, of, ...call } = {}) =>
       loop.run(
-        stateRequest("read", "GET /api/locks", readLockPage, { query: { after, limit } }),
+        stateRequest("read", "GET /api/locks", readLockPage, { query: { after, limit, of } }),
         call,
       ),
     showLock: (name, call) => showLock(loop, name, call),

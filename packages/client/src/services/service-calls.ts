@@ -4,9 +4,11 @@ import {
   type HeartbeatReceipt,
   type InstancePage,
   type InstanceReceipt,
+  type OwnNode,
   type RegistryReceipt,
   readNodeInstancePage,
   readNodePage,
+  readOwnNode,
   readRegistryReceipt,
   readServiceEventPage,
   readServicePage,
@@ -38,11 +40,15 @@ type Reads<Fields = object> = With<Fields> & Pick<DiscoverOptions, "consistency"
 
 /** Lists are whole: each of their pages gets the timeout. */
 export interface ServiceCalls {
-  list(options?: Reads<{ prefix: string }>): Promise<readonly ServiceSummary[]>;
-  /** Its instances with their checks, also those that are critical unless `available` is true. */
+  /** `search` finds a text in the name, or in the id, node, address or a tag of an instance. */
+  list(options?: Reads<{ prefix: string; search: string }>): Promise<readonly ServiceSummary[]>;
+  /**
+   * Its instances with their checks, also those that are critical unless `available` is true. `hidden`
+   * gives instead those whose nodes have been down for long.
+   */
   show(
     service: string,
-    options?: Reads<{ available: boolean; tags: readonly string[] }>,
+    options?: Reads<{ available: boolean; hidden: boolean; tags: readonly string[] }>,
   ): Promise<Omit<InstancePage, "more">>;
   /** On the node that is asked, unless `node` names another. The default `id` is the service's name. */
   register(
@@ -62,7 +68,12 @@ export interface ServiceCalls {
     options?: CallOptions,
   ): Promise<RegistryReceipt>;
   nodes(options?: Reads): Promise<readonly ServiceNode[]>;
-  instancesOn(node: string, options?: Reads): Promise<readonly ServiceInstance[]>;
+  instancesOn(
+    node: string,
+    options?: Reads<{ hidden: boolean }>,
+  ): Promise<readonly ServiceInstance[]>;
+  /** The name of the node that answers, and whether it is cut off. */
+  ownNode(options?: CallOptions): Promise<OwnNode>;
   setNodeMaintenance(
     node: string,
     reason: string | undefined,
@@ -97,15 +108,15 @@ export function servicesOf(loop: RequestLoop): ServiceCalls {
   }
   const byName = ({ name }: { readonly name: string }): string => name;
   return {
-    list: ({ consistency, prefix, ...call } = {}) =>
+    list: ({ consistency, prefix, search, ...call } = {}) =>
       all(
-        ["/api/services", readServicePage, { consistency, prefix }],
+        ["/api/services", readServicePage, { consistency, prefix, search }],
         (page) => page.services,
         byName,
         call,
       ),
-    async show(service, { available, consistency, tags, ...call } = {}) {
-      const query = { available, consistency, tag: tags };
+    async show(service, { available, consistency, hidden, tags, ...call } = {}) {
+      const query = { available, consistency, hidden, tag: tags };
       const { more: _, ...whole } = await readInstances(
         (one) => loop.run(one, call),
         service,
@@ -131,13 +142,14 @@ export function servicesOf(loop: RequestLoop): ServiceCalls {
       loop.run(maintaining({ ...instance }, reason), call),
     nodes: ({ consistency, ...call } = {}) =>
       all([NODES, readNodePage, { consistency }], (page) => page.nodes, byName, call),
-    instancesOn: async (node, { consistency, ...call } = {}) =>
+    instancesOn: async (node, { consistency, hidden, ...call } = {}) =>
       all(
-        [pathOf(node), readNodeInstancePage, { consistency }],
+        [pathOf(node), readNodeInstancePage, { consistency, hidden }],
         (page) => page.instances,
         ({ id }) => id,
         call,
       ),
+    ownNode: (call) => loop.run(registryRequest("GET", "/api/registry/self", readOwnNode), call),
     setNodeMaintenance: async (node, reason, call) =>
       loop.run(maintaining(pathOf(node), reason), call),
     removeNode: async (node, { reason, ...call } = {}) =>

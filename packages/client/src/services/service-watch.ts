@@ -75,7 +75,8 @@ async function* updatesIn(
       for (const name of missing) {
         const { index = 0 } = known.get(name) ?? {};
         known.delete(name);
-        yield { name, index, passing: 0, warning: 0, critical: 0, tags: [], instances: [] };
+        const counts = { passing: 0, warning: 0, critical: 0, hidden: undefined };
+        yield { name, index, ...counts, tags: [], instances: [] };
       }
       missing.clear();
     }

@@ -79,6 +79,8 @@ export const STATE_LEVEL = {
   promptHealth: 15,
   /** Also 0.10.0: a disabled `cert:` stays out under etcd's rules, and a deleted role leaves its holders (K145). */
   lastingDenials: 15,
+  /** Also 0.10.0: the event of a check that was set names its status. */
+  statusInEvents: 15,
 } as const;
 
 /** The newest state level that this build knows. */

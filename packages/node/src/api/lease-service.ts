@@ -18,7 +18,12 @@ export interface Leases {
   /** Like `getLease` without the keys, so it never waits for a deletion. */
   getLeaseTime(lease: bigint, options?: LeaseOptions): Promise<LeaseTimes>;
   /** Like `listLeases`, for the locks that leases hold, in the order of their names. */
-  listLocks(after: Uint8Array, limit: number, options?: LeaseOptions): Promise<LockListing>;
+  listLocks(after: Uint8Array, limit: number, options?: LockListOptions): Promise<LockListing>;
+}
+
+export interface LockListOptions extends LeaseOptions {
+  /** Lists instead the keys that Consul's sessions hold. */
+  readonly ofSessions?: boolean;
 }
 
 export interface LeaseOptions {

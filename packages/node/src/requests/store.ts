@@ -11,6 +11,7 @@ import {
   type LockListing,
   type LockReading,
   listLocks,
+  listSessionLocks,
   mayKnowLeasedKey,
   onKeys,
   type Permissions,
@@ -57,6 +58,7 @@ import type {
   LeaseRenewal,
   Leases,
   LeaseTimes,
+  LockListOptions,
 } from "../api/lease-service.ts";
 import { contextOf, type RequestContext } from "../api/request-context.ts";
 import type { ReadOptions, WriteOptions } from "../api/request-options.ts";
@@ -339,12 +341,12 @@ export class Store implements KeyValues, Leases {
   }
 
   /** The names of locks are those of keys. */
-  listLocks(after: Uint8Array, limit: number, options: LeaseOptions = {}): Promise<LockListing> {
+  listLocks(after: Uint8Array, limit: number, options: LockListOptions = {}): Promise<LockListing> {
     return this.#read(options, {
       required: [toHave("leases:manage"), onKeys("read", ALL_KEYS)],
       workClass: "long",
       validate: () => checkLimit(limit, 1),
-      query: (state) => listLocks(state, after, limit),
+      query: (state) => (options.ofSessions ? listSessionLocks : listLocks)(state, after, limit),
     });
   }
 

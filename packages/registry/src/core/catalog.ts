@@ -79,13 +79,14 @@ export class Catalog {
     const removalIndex = this.#tables.names.get(folded)?.removalIndex ?? 0;
     let index = Math.max(removalIndex, instances.length === 0 ? floorIndex : baseIndex);
     const entries: ServiceEntry[] = [];
+    const hidden: ServiceEntry[] = [];
     for (const instance of instances) {
       const node = this.node(instance.node);
       if (node === undefined) continue;
       index = Math.max(index, instance.modifyIndex, node.modifyIndex);
-      if (!isHidden(node, instance)) entries.push(entryOf(node, instance));
+      (isHidden(node, instance) ? hidden : entries).push(entryOf(node, instance));
     }
-    const view = { name: folded, index, entries };
+    const view = { name: folded, index, entries, hidden };
     // Clients can ask for any number of names that do not exist.
     if (instances.length > 0) this.#views.set(folded, view);
     return view;
@@ -119,11 +120,13 @@ export class Catalog {
     return this.#tables.ofNode(node).values();
   }
 
-  /** What consumers see on one node, in the order of the ids. */
-  entriesOf(name: string): readonly ServiceEntry[] {
+  /** What consumers see on one node, or else what is `hidden` from them, in the order of the ids. */
+  entriesOf(name: string, hidden = false): readonly ServiceEntry[] {
     const node = this.node(name);
     if (node === undefined) return [];
-    const shown = [...this.instancesOf(name)].filter((instance) => !isHidden(node, instance));
+    const shown = [...this.instancesOf(name)].filter(
+      (instance) => isHidden(node, instance) === hidden,
+    );
     return shown.sort(inOrder).map((instance) => entryOf(node, instance));
   }
 

@@ -4,7 +4,7 @@
  */
 import { DEFAULT_SERVICE, isImplicit, MEMBERS } from "./announced.ts";
 import type { Catalog } from "./catalog.ts";
-import type { ServiceView } from "./service-view.ts";
+import type { ServiceEntry, ServiceView } from "./service-view.ts";
 
 const listed = new WeakMap<ServiceView, ServiceView>();
 
@@ -13,9 +13,12 @@ export function listedService(catalog: Catalog, name: string): ServiceView {
   const view = catalog.service(name);
   if (name !== MEMBERS && name !== DEFAULT_SERVICE) return view;
   // If any instance made the members' name appear, a gateway would ask for it, and get the members too.
+  const isListed = ({ instance }: ServiceEntry): boolean =>
+    name !== MEMBERS && !isImplicit(instance);
   const shown = listed.get(view) ?? {
     ...view,
-    entries: name === MEMBERS ? [] : view.entries.filter(({ instance }) => !isImplicit(instance)),
+    entries: view.entries.filter(isListed),
+    hidden: view.hidden.filter(isListed),
   };
   listed.set(view, shown);
   return shown;

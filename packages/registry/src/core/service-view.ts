@@ -22,6 +22,8 @@ export interface ServiceView {
   readonly index: number;
   /** In the order of nodes and ids. */
   readonly entries: readonly ServiceEntry[];
+  /** Those that consumers don't get, because their nodes have been down for long. In the same order. */
+  readonly hidden: readonly ServiceEntry[];
 }
 
 export function entryOf(node: RegistryNode, instance: Instance): ServiceEntry {

@@ -23,7 +23,7 @@ test("a copy with an entry that the state never had is objected to", () => {
   const show = (entries: ServiceEntry[]) => (report: Report) =>
     new CopiesAreStates(report).shown("a", {
       head: EMPTY_REGISTRY,
-      service: (name) => ({ name, index: 1, entries }),
+      service: (name) => ({ name, index: 1, entries, hidden: [] }),
     });
   assert.equal(objections(show([])), "");
   assert.match(objections(show([entry])), /but the state had \[\]/);

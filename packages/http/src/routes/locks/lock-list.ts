@@ -11,11 +11,10 @@ export function registerLockList(app: TypedApp): void {
       const { after = "", limit } = query;
       if (!/^[\w-]{0,5464}$/.test(after)) throw invalid("after must be the next of a page");
       const from = Buffer.from(after, "base64url");
-      const listing = await caller.leases.listLocks(
-        from,
-        Number(limit ?? LIST_LIMIT_DEFAULT),
-        context.options,
-      );
+      const listing = await caller.leases.listLocks(from, Number(limit ?? LIST_LIMIT_DEFAULT), {
+        ...context.options,
+        ofSessions: query.of === "sessions",
+      });
       const locks = listing.locks.map(({ lease, lock, waiters }) => {
         const { encoding, value } = textOrBase64(lock);
         return { name: value, name_encoding: encoding, lease: String(lease), waiters };

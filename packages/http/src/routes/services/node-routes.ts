@@ -9,7 +9,12 @@ import {
   showNodeSchema,
 } from "@caucus/api";
 import { CaucusError, compareTexts } from "@caucus/base";
-import { foldCase, type RegistryWrites, type ServiceEntry } from "@caucus/registry";
+import {
+  foldCase,
+  type RegistryNode,
+  type RegistryWrites,
+  type ServiceEntry,
+} from "@caucus/registry";
 import { OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
@@ -39,14 +44,14 @@ export function registerNodeReads(app: TypedApp, config: HttpServerConfig): void
     function* steps(): Steps {
       for (const node of from(nodes, ({ name }) => compareTexts(name, after) > 0)) {
         const entries = visibleOn(reading, node.name);
-        yield entries && JSON.stringify(nodeBody(node, entries));
+        yield entries && JSON.stringify(nodeBody(node, entries, hiddenOn(reading, node)));
       }
     }
     const head = (): object => ({ cut_off: registry.isCutOff });
     return reading.sendPage(reply, { field: "nodes", head, limit }, steps());
   });
   app.get(PATH, { ...OF_REGISTRY, schema: showNodeSchema }, async (request, reply) => {
-    const { after = "", compact } = request.query;
+    const { after = "", compact, hidden } = request.query;
     const [name, limit] = [
       foldCase(request.params.node),
       Number(request.query.limit ?? SERVICE_PAGE_MAX),
@@ -58,11 +63,17 @@ export function registerNodeReads(app: TypedApp, config: HttpServerConfig): void
     if (node === undefined || entries === undefined) {
       throw new CaucusError("not_found", `there is no node ${quote(name)}`);
     }
-    const left = from(entries, ({ instance }) => compareTexts(instance.id, after) > 0);
+    const left = from(
+      hidden === "true" ? hiddenOn(reading, node) : entries,
+      ({ instance }) => compareTexts(instance.id, after) > 0,
+    );
     function* steps(): Steps {
       for (const entry of left) yield JSON.stringify(instanceBody(entry, compact === "true"));
     }
-    const head = (): object => ({ node: nodeBody(node, entries), cut_off: registry.isCutOff });
+    const head = (): object => ({
+      node: nodeBody(node, entries, hiddenOn(reading, node)),
+      cut_off: registry.isCutOff,
+    });
     return reading.sendPage(reply, { field: "instances", head, limit }, steps());
   });
 }
@@ -73,6 +84,11 @@ export function visibleOn(reading: Reading, node: string): readonly ServiceEntry
   if (reading.sees("")) return all;
   const visible = all.filter(({ instance }) => reading.sees(instance.service));
   return visible.length > 0 ? visible : undefined;
+}
+
+function hiddenOn(reading: Reading, { name, state }: RegistryNode): readonly ServiceEntry[] {
+  const all = state === "down" ? reading.registry.catalog().entriesOf(name, true) : [];
+  return all.filter(({ instance }) => reading.sees(instance.service));
 }
 
 export function registerNodeWrites(app: TypedApp, config: HttpServerConfig): void {

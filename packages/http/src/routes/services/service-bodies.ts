@@ -22,8 +22,8 @@ export function serviceBody(view: ServiceView): ServiceBody {
   for (const { instance } of view.entries) {
     for (const tag of instance.tags) if (tags.size < TAGS_MAX) tags.add(tag);
   }
-  const { entries, index, name } = view;
-  const summary = { name, index, ...countsOf(entries), tags: [...tags].sort(compareTexts) };
+  const { entries, hidden, index, name } = view;
+  const summary = { name, index, ...countsOf(entries, hidden), tags: [...tags].sort(compareTexts) };
   summaries.set(view, summary);
   return summary;
 }
@@ -48,8 +48,12 @@ export function instanceBody(entry: ServiceEntry, isCompact: boolean): InstanceB
   };
 }
 
-/** `entries`: those that the client may see. */
-export function nodeBody(node: RegistryNode, entries: readonly ServiceEntry[]): RegistryNodeBody {
+/** `entries` and `hidden`: those that the client may see. */
+export function nodeBody(
+  node: RegistryNode,
+  entries: readonly ServiceEntry[],
+  hidden: readonly ServiceEntry[],
+): RegistryNodeBody {
   const { address, maintenance = null, meta, name, state } = node;
   return {
     name,
@@ -57,15 +61,18 @@ export function nodeBody(node: RegistryNode, entries: readonly ServiceEntry[]): 
     meta: Object.fromEntries(meta),
     state,
     maintenance,
-    ...countsOf(entries),
+    ...countsOf(entries, hidden),
     checks: checksOf(node, true),
   };
 }
 
-function countsOf(entries: readonly ServiceEntry[]): Record<CheckStatus, number> {
+function countsOf(
+  entries: readonly ServiceEntry[],
+  hidden: readonly ServiceEntry[],
+): Pick<ServiceBody, CheckStatus | "hidden"> {
   const counts = { passing: 0, warning: 0, critical: 0 };
   for (const { status } of entries) counts[status]++;
-  return counts;
+  return hidden.length === 0 ? counts : { ...counts, hidden: hidden.length };
 }
 
 function checksOf(

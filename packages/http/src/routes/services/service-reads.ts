@@ -1,7 +1,13 @@
 /** The list of services, and the instances of one. Both can wait for a change. */
 import { listServicesSchema, SERVICE_PAGE_MAX, showServiceSchema } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
-import { foldCase, type ServiceEntry, type Topic } from "@caucus/registry";
+import {
+  addressOf,
+  foldCase,
+  type ServiceEntry,
+  type ServiceView,
+  type Topic,
+} from "@caucus/registry";
 import { invalid, OF_REGISTRY, quote } from "@caucus/server/http";
 import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
@@ -36,6 +42,7 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
       const { query } = request;
       const [after, prefix] = [foldCase(query.after ?? ""), foldCase(query.prefix ?? "")];
       const limit = Number(query.limit ?? SERVICE_PAGE_MAX);
+      const search = (query.search ?? "").toLowerCase();
       const reading = new Reading(request, config);
       await reading.begin(query);
       await wait(reading, "health", query, reply);
@@ -49,7 +56,9 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
         for (const name of from(catalog.serviceNames(), isReached)) {
           if (!name.startsWith(prefix)) return;
           const view = reading.sees(name) ? reading.view(name) : undefined;
-          yield view?.entries.length ? JSON.stringify(serviceBody(view)) : undefined;
+          const isListed =
+            view !== undefined && view.entries.length > 0 && (yield* has(view, search));
+          yield isListed ? JSON.stringify(serviceBody(view)) : undefined;
         }
       }
       const page = { field: "services", head: () => head, limit };
@@ -64,12 +73,15 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
       const { params, query } = request;
       const [limit, hasTags] = [Number(query.limit ?? SERVICE_PAGE_MAX), tagFilter(query.tag)];
       const isReached = afterInstance(query.after);
+      if (query.available === "true" && query.hidden === "true")
+        throw invalid("available and hidden can't both be true: no hidden instance is available");
       const reading = new Reading(request, config, [params.name]);
       await reading.begin(query);
       await wait(reading, { service: params.name }, query, reply);
       const { registry } = reading;
       const view = registry.catalog().service(params.name);
-      const entries = query.available === "true" ? registry.available(params.name) : view.entries;
+      const all = query.hidden === "true" ? view.hidden : view.entries;
+      const entries = query.available === "true" ? registry.available(params.name) : all;
       const head = { ...serviceBody(view), cut_off: registry.isCutOff };
       function* steps(): Steps {
         for (const entry of from(entries, isReached)) {
@@ -82,6 +94,21 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
       return reading.sendPage(reply, page, steps());
     },
   );
+}
+
+/** `search` is in lower case. Each instance is a step, since a service may have very many. */
+function* has(view: ServiceView, search: string): Generator<undefined, boolean> {
+  if (view.name.includes(search)) return true;
+  for (const entries of [view.entries, view.hidden]) {
+    for (const entry of entries) {
+      const [{ id, node, port, tags }, host] = [entry.instance, addressOf(entry)];
+      const texts = [id, node, `${host}:${port}`, ...tags];
+      if (host.includes(":")) texts.push(`[${host}]:${port}`);
+      if (texts.some((text) => text.toLowerCase().includes(search))) return true;
+      yield undefined;
+    }
+  }
+  return false;
 }
 
 function afterInstance(after: string | undefined): (entry: ServiceEntry) => boolean {

@@ -235,7 +235,9 @@ export function* setCheck(
       : checksProblem(checks, nodeChecksMax(counters.level))) ??
     (yield* takenIdProblem(state, counters, command.node, found.checks, checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
-  const reason = `check ${checkId} was ${check === undefined ? "removed" : "set"}`;
+  const status = checks.find(({ id }) => id === checkId)?.status;
+  const set = counters.level < STATE_LEVEL.statusInEvents ? "set" : `set to ${status}`;
+  const reason = `check ${checkId} was ${check === undefined ? "removed" : set}`;
   put(changes, { ...found, checks }, { type: "changed", reason, reach: "health" });
   return undefined;
 }
