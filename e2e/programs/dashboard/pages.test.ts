@@ -109,10 +109,10 @@ async function editsKeys() {
   await ui.page.getByRole("textbox", { name: "Value" }).fill("mine");
   await client.write("edit/k", "theirs");
   await ui.click("button", "Save");
-  await ui.shows(/Nothing was saved.*Theirs, of revision \d+\s+theirs\s+Yours\s+mine/s);
+  await ui.shows(/not saved.*Stored, at revision \d+\s+theirs\s+Yours\s+mine/s);
   assert.equal((await client.get("edit/k"))?.value, "theirs");
   await ui.isAccessible();
-  await ui.click("button", "Replace theirs with mine");
+  await ui.click("button", "Replace it with mine");
   await ui.click("link", "History");
   await ui.shows(/Version 3.*− theirs\s+\+ mine.*Version 2.*− one\s+\+ theirs.*Version 1/s);
   await ui.click("button", "Put back…", "article:last-of-type");
@@ -121,7 +121,7 @@ async function editsKeys() {
   await ui.click("button", "Delete…");
   await client.write("edit/k", "again");
   await ui.click("button", "Delete");
-  await ui.shows(/somebody else has changed this key/, "dialog");
+  await ui.shows(/the key has changed meanwhile/, "dialog");
   await ui.shows(/Version\s+5/, ".facts");
   await ui.click("button", "Cancel");
   await ui.click("button", "Delete…");
@@ -129,7 +129,7 @@ async function editsKeys() {
   await ui.shows(/This key does not exist/);
   assert.equal(await client.get("edit/k"), undefined);
   await ui.page.goto(ui.page.url().replace(/\?.*/, "?prefix=edit/k"));
-  await ui.click("link", "look for a deleted key of this name");
+  await ui.click("link", "Look for a deleted key of this name");
   await ui.shows(
     /Deleted at revision [\d,]+ · [\d-]{10} [\d:]{8}\.\d{3} [+-]\d\d:\d\d.*Version 5/s,
   );
@@ -150,14 +150,14 @@ async function deletesPrefix() {
   await ui.isAccessible();
   await client.write("old/c", "");
   await ui.click("button", "Delete all");
-  await ui.shows(/somebody has added a key/, "dialog");
+  await ui.shows(/a key was added meanwhile/, "dialog");
   assert.equal((await left()).length, 4);
   await ui.click("button", "Cancel");
   await ui.click("button", "Delete all…");
   await ui.shows(/deletes 3 keys/, "dialog");
   await client.write("old/c", "changed");
   await ui.click("button", "Delete all");
-  await ui.shows(/No key begins with this. Try/);
+  await ui.shows(/No key begins with this./);
   assert.deepEqual(await left(), ["older"]);
 }
 
@@ -167,7 +167,7 @@ async function showsNodes() {
   await local.services.register("queue", { id: "q1", port: 5_672, checks });
   await using ui = await open("nodes");
   await ui.click("link", /^edge/);
-  await ui.shows(/Node edge.*State\s+up.*What runs on it.*queue\s+q1\s+\S+:5672\s+passing/s);
+  await ui.shows(/Node edge.*State\s+up.*What runs on it.*q1\s+queue\s+\S+:5672\s+passing/s);
   await ui.click("button", "Begin maintenance…");
   await ui.page.getByLabel("Reason").fill(HOSTILE);
   await ui.click("button", "Begin maintenance");
@@ -175,7 +175,7 @@ async function showsNodes() {
   assert.deepEqual(await local.discover("queue"), []);
   assert.equal(await ui.page.locator("main img").count(), 0);
   await ui.isAccessible();
-  await ui.click("link", /^queue q1/);
+  await ui.click("link", /^q1 queue/);
   await ui.shows(/^runbook <img src=x/, ".notes");
   await ui.click("link", "edge", ".facts");
   await ui.click("button", "End maintenance…");
@@ -204,6 +204,7 @@ async function showsServices() {
     { status: "critical", output: HOSTILE },
   );
   await local.services.deregister({ service: "web", id: "w3" }, { reason: "scaled down" });
+  await ui.click("link", /^w2 edge/);
   await ui.shows(
     /web\s+1 critical\s+1 passing.*Instance w2.*critical.*<img src=x.*removed\s+w3 on edge · scaled down/s,
   );
@@ -253,23 +254,23 @@ async function searchesServices() {
     }),
   );
   await using ui = await open("services");
-  const search = async (label: string, text: string) => {
-    await ui.page.getByLabel(label).fill(text);
-    await ui.page.keyboard.press("Enter");
-  };
-  await search("Name or tag", "customer=c8");
-  await ui.shows(/1 service.*2 of 3 instances.*Instance site-2/s);
-  await search("Name or tag", "CUSTOMER=c0");
-  await ui.shows(/1 service.*1 of 3 instances.*Instance site-2/s);
-  await search("Id, node, address or tag", ":8001");
-  await ui.shows(/1 of 3 instances.*Instance site-1/s);
+  const services = /^Service, instance/;
+  await ui.enter(services, "customer=c8");
+  await ui.shows(/1 service/);
+  await ui.click("link", /^site/);
+  await ui.shows(/2 of 3 instances/);
+  await ui.enter(services, "CUSTOMER=c0");
+  await ui.page.locator("[href$='match=CUSTOMER%3Dc0']").click();
+  await ui.shows(/site-2.*1 of 3 instances/s);
+  await ui.enter("Id, node, address or tag", ":8001");
+  await ui.click("link", /^site-1/);
   await ui.click("button", "Begin maintenance…");
   await ui.shows(/Instance site-1 on the node edge .* keeps 2 other instances/, "dialog");
   await ui.click("button", "Cancel");
-  await search("Id, node, address or tag", "");
+  await ui.enter("Id, node, address or tag", "");
   await ui.shows(/^site-0.*site-1.*site-2/s, "[aria-label=Instances]");
-  await search("Name or tag", "customer=c90");
-  await ui.shows(/No service has such a name or tag/);
+  await ui.enter(services, "customer=c90");
+  await ui.shows(/No service that you may discover has this text/);
 }
 
 async function datesOutputs() {
@@ -279,8 +280,8 @@ async function datesOutputs() {
     { service: "db", id: "db" },
     { status: "critical", output: "disk is full" },
   );
-  await using ui = await open("services?service=db");
-  await ui.shows(/Output from .*\d\d:\d\d:\d\d, when it became critical.*disk is full/s, ".check");
+  await using ui = await open("services?service=db&instance=edge/db");
+  await ui.shows(/critical since \d\d:\d\d:\d\d.*when it became critical.*disk is full/s, ".check");
 }
 
 async function marksUnseen() {
@@ -299,6 +300,7 @@ async function marksUnseen() {
     await client.write(key, odd("old"));
   await client.write("odd/port", odd("new"));
   await using ui = await open("services?service=odd");
+  await ui.page.locator(".row.instance").click();
   /** Without its marks, the page must have no such character left. */
   const marks = async (...words: readonly string[]) => {
     for (const word of words) await ui.shows(new RegExp(`${word}\\s*\u200b\\s*${word}`));
@@ -356,7 +358,7 @@ async function showsLocks() {
       new RegExp(`jobs/nightly\\s+${lease}\\s+1.*${lease}\\s+\\d+ s\\s+\\d+ s\\s+1`, "s"),
     );
     await ui.click("link", "jobs/nightly");
-    await ui.shows(new RegExp(`holds\\s+${lease}\\s+first.*waits\\s+\\d+\\s+second`, "s"));
+    await ui.shows(new RegExp(`holds\\s+lease ${lease} first.*waits\\s+lease \\d+ second`, "s"));
     await ui.click("link", lease);
     await ui.shows(/Remaining\s+\d+ s.*jobs\/nightly\/[0-9a-f]+/s);
     await ui.isAccessible();
@@ -382,7 +384,7 @@ async function destroysSession() {
   await put(`kv/vault/lock?acquire=${id}&flags=42`, {});
   await showsHolder(id);
   await using ui = await open("leases?lock=vault/lock");
-  await ui.shows(new RegExp(`vault/lock\\s+${id}`), "[aria-label='Keys that sessions hold']");
+  await ui.shows(new RegExp(`holds\\s+session ${id}.*vault/lock`, "s"), ".claims");
   await ui.shows(
     /session <img src=x.*\s+on edge\s+none\s+no limit\s+1/,
     "[aria-label='Leases that live']",
@@ -394,7 +396,7 @@ async function destroysSession() {
   );
   await ui.isAccessible();
   await ui.click("button", "Destroy…");
-  await ui.shows(/<img src=x.* releases 1 key.* for 5 s/, "dialog");
+  await ui.shows(/<img src=x.* releases 1 key.* for 5 s/s, "dialog");
   assert.equal(await ui.page.locator("main img").count(), 0);
   ui.expectFailedRequests();
   await ui.click("button", "Destroy");

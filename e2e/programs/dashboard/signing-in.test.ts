@@ -95,7 +95,7 @@ test(
     await ui.shows(/^blue$/, ".value");
     assert.doesNotMatch(
       await ui.page.locator("body").innerText(),
-      /Edit|Delete|New key|Operations/,
+      /Edit|Delete|New key|Operations|Cluster/,
     );
     await ui.click("link", "All keys");
     await ui.shows(/may not read all keys/);
@@ -103,17 +103,17 @@ test(
     await ui.shows(/This key does not exist/);
     await ui.click("link", "app/ prefix");
     await ui.shows(/^colour$/, ".long-list");
-    await ui.click("link", "Cluster");
+    await ui.go("cluster");
     await ui.shows(/needs the permission cluster:view/);
     await ui.click("link", "Leases and locks");
     await ui.shows(/needs the permission leases:manage/);
     await ui.click("link", "Services");
     await ui.shows(/There is no service/);
-    await ui.page.evaluate('location.hash = "#/services?service=caucus"');
+    await ui.go("services?service=caucus&instance=node-1/caucus");
     await ui.shows(/Instance caucus/);
     assert.doesNotMatch(await ui.page.locator("main").innerText(), /api_gateway|maintenance/);
     await ui.click("link", /./, ".facts");
-    await ui.shows(/What runs on it\s+1 passing\s+caucus/);
+    await ui.shows(/What runs on it\s+No service.*caucus.*the node's own API/s);
     assert.doesNotMatch(await ui.page.locator("main").innerText(), /api_gateway|maintenance/);
     const kept = await ui.page.evaluate(
       "JSON.stringify([localStorage, sessionStorage, document.cookie, location.href])",

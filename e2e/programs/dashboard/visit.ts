@@ -7,13 +7,17 @@ import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 
 export const NEEDS_CHROMIUM: { readonly skip: string | false } = needs("chromium");
 
-export async function launchBrowser(): Promise<Browser> {
+/** In `home`, Chromium looks for the authorities that it trusts. */
+export async function launchBrowser(home?: string): Promise<Browser> {
   const { chromium } = await import("playwright-core");
   return await chromium.launch({
     executablePath: installed("chromium") ?? "",
     args: ["--no-proxy-server"],
+    ...(home !== undefined && { env: { ...process.env, HOME: home } }),
   });
 }
+
+export const PHONE: BrowserContextOptions = { viewport: { width: 380, height: 700 } };
 
 export interface Visit extends AsyncDisposable {
   readonly page: Page;
@@ -24,6 +28,12 @@ export interface Visit extends AsyncDisposable {
   /** Resolves once the text of the element matches. */
   shows(pattern: RegExp, selector?: string): Promise<unknown>;
   click(role: "button" | "link", name: string | RegExp, within?: string): Promise<void>;
+  /** Types into the field with this label, and presses Enter. */
+  enter(label: string | RegExp, text: string): Promise<void>;
+  /** Goes to another view, such as `keys?key=a`, without a reload. */
+  go(view: string): Promise<unknown>;
+  /** Resolves once the element is wholly within the window, and within the list that has it. */
+  hasInSight(selector: string): Promise<unknown>;
   /** Fails for what axe-core finds serious, in the light and in the dark. */
   isAccessible(): Promise<void>;
 }
@@ -60,6 +70,19 @@ export async function visit(
       ),
     click: (role, name, within = "body") =>
       page.locator(within).getByRole(role, { name, exact: true }).first().click(),
+    async enter(label, text) {
+      await page.getByLabel(label).fill(text);
+      await page.keyboard.press("Enter");
+    },
+    go: (view) => page.evaluate(`location.hash = ${JSON.stringify(`#/${view}`)}`),
+    hasInSight: (selector) =>
+      eventually(`${selector} is in sight`, () =>
+        page.evaluate(`new Promise((resolve) =>
+          new IntersectionObserver(([{ intersectionRatio }], observer) => {
+            observer.disconnect();
+            resolve(intersectionRatio > 0.99);
+          }).observe(document.querySelector(${JSON.stringify(selector)})))`),
+      ),
     async isAccessible() {
       if (await page.evaluate("typeof axe === 'undefined'")) {
         await page.evaluate(

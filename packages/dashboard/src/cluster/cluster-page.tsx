@@ -1,23 +1,24 @@
 /** At a glance: whether the cluster is well, who is in it, how busy it is, and what has happened. */
 import type { KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
-import { Facts, Hint, Lacks, Panel, Show } from "../parts/blocks.tsx";
+import { useState } from "preact/hooks";
+import { Facts, Hint, Lacks, More, Panel, Show } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { markedText } from "../parts/marks.ts";
 import { useSession } from "../parts/session.ts";
-import { every, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { moment, number, sentence } from "../parts/words.ts";
-import { findingsOf, type Member, toleranceText, verdictOf } from "./health.ts";
+import { findingsOf, type Member, spareVoters, toleranceText, verdictOf } from "./health.ts";
 import { GossipBadge, MemberTable } from "./member-table.tsx";
+import { Outsiders, Removed } from "./outsiders.tsx";
 import { Picture } from "./picture.tsx";
 import { Plot } from "./plot.tsx";
-import { CLUSTER_EVERY_MS, type ClusterState, useCluster } from "./use-cluster.ts";
+import { type ClusterState, useCluster } from "./use-cluster.ts";
 
 const EVENTS_SHOWN = 8;
 
 export function ClusterPage(): VNode {
-  if (useSession().rights.has("cluster:view")) return <Overview />;
+  if (useSession().has("cluster:view")) return <Overview />;
   return (
     <Panel title="Cluster">
       <Lacks right="cluster:view" what="Seeing the cluster" />
@@ -26,69 +27,70 @@ export function ClusterPage(): VNode {
 }
 
 function Overview(): VNode {
-  const { client, rights } = useSession();
-  const live = useCluster();
-  const { value: { known = [], reasons = [] } = {} } = useLive(
-    async (signal) => ({
-      known: rights.has("gossip:read") ? await client.members({ signal }) : [],
-      reasons: (await client.health(location.origin, { signal })).reasons,
-    }),
-    every(CLUSTER_EVERY_MS),
-    [],
-  );
-  // An agent that has just started does not know yet who has a role.
-  const memberIds = new Set(live.value?.members.map(({ id }) => String(id)));
-  const agents = known
-    .filter(({ id, role }) => role === undefined && !memberIds.has(id))
-    .sort((a, b) => Number(a.state === "live") - Number(b.state === "live"));
-  // An agent explains at length that it is one.
-  const own = reasons.filter(
-    (text) =>
-      !/^(this node was started without --id|requests for the cluster are passed on)/.test(text),
-  );
   return (
-    <Show live={live}>
-      {(state) => (
-        <>
-          <Summary state={state} own={own} />
-          <Panel title="Members">
-            <div class="members">
-              <Picture members={state.members} agents={agents} />
-              <MemberTable members={state.members} known={known} />
+    <Show live={useCluster()}>
+      {(state) => {
+        const { known, members, points } = state;
+        if (state.isRemoved) return <Removed state={state} />;
+        // Only a node that takes part in Raft has an address for it.
+        const agents = known
+          ?.filter(({ rpcAddress }) => rpcAddress === undefined)
+          .sort((a, b) => Number(a.state === "live") - Number(b.state === "live"));
+        return (
+          <>
+            <Summary state={state} />
+            <Panel title="Members">
+              <div class="members">
+                <Picture members={members} agents={agents ?? []} />
+                <MemberTable members={members} known={known ?? []} />
+              </div>
+            </Panel>
+            <Outsiders state={state} />
+            <div class="plots">
+              <Plot title="Writes" unit="a second" points={points} of="writes" />
+              <Plot title="Linearizable reads" unit="a second" points={points} of="reads" />
+              <Plot title="Commit latency" unit="ms" points={points} of="commitMs" />
+              <Plot title="Sync latency" unit="ms" points={points} of="syncMs" />
             </div>
-          </Panel>
-          <div class="plots">
-            <Plot title="Writes" unit="a second" points={state.points} of="writes" />
-            <Plot title="Linearizable reads" unit="a second" points={state.points} of="reads" />
-            <Plot title="Commit latency" unit="ms" points={state.points} of="commitMs" />
-            <Plot title="Sync latency" unit="ms" points={state.points} of="syncMs" />
-          </div>
-          <div class="halves">
-            <Events members={state.members} />
-            <Agents agents={agents} />
-          </div>
-        </>
-      )}
+            <div class="halves">
+              <Events members={members} />
+              {agents && <Agents agents={agents} />}
+            </div>
+          </>
+        );
+      }}
     </Show>
   );
 }
 
-function Summary({
-  own,
-  state,
-}: {
-  readonly state: ClusterState;
-  readonly own: readonly string[];
-}): VNode {
-  const { cluster, explanation, members } = state;
-  const [leads = "", ...warnings] = explanation.leader;
-  const findings = findingsOf(members, [
-    ...warnings,
-    ...explanation.voters,
+/** The warnings, and the notes that explain a state which may be meant, such as that of a standby. */
+function remarksOf({ cluster, explanation, members, reasons }: ClusterState) {
+  // A node that waits gives the same reason in each of these places.
+  if (cluster.clusterId === undefined) return { warnings: [], notes: [] };
+  // The explanation goes by gossip, which notices a failure later than the reports do.
+  const told = explanation.leader
+    .slice(1)
+    .filter(
+      (text) => spareVoters(members) >= 0 || !text.endsWith("an election should follow soon"),
+    );
+  const isGood = (text: string): boolean => text.startsWith("the cluster survives");
+  const general = [
+    ...told.filter((text) => !isGood(text)),
     ...explanation.upgrade.slice(1),
-    ...own,
-  ]);
-  const { title, tone } = verdictOf(cluster, members, findings);
+    ...reasons,
+  ];
+  return {
+    warnings: findingsOf(members, general),
+    notes: [...told.filter(isGood), ...explanation.voters],
+  };
+}
+
+function Summary({ state }: { readonly state: ClusterState }): VNode {
+  const { cluster, explanation, members } = state;
+  const [leads = ""] = explanation.leader;
+  const { notes, warnings } = remarksOf(state);
+  const findings = [...warnings, ...notes];
+  const { title, tone } = verdictOf(cluster, members, warnings);
   const voters = members.filter(({ role }) => role === "voter");
   const facts = {
     Voters: `${voters.filter(({ answers }) => answers).length} of ${voters.length}`,
@@ -106,7 +108,7 @@ function Summary({
       </div>
       <Facts of={facts} />
       {findings.length > 0 && (
-        <ul class="findings" aria-label="Warnings">
+        <ul class="findings" aria-label="Warnings and notes">
           {findings.map((text) => (
             <li key={text}>{visible(sentence(text))}</li>
           ))}
@@ -118,6 +120,7 @@ function Summary({
 
 /** Each member remembers what it has seen since its start. The first to have seen something dates it. */
 function Events({ members }: { readonly members: readonly Member[] }): VNode {
+  const [limit, setLimit] = useState(EVENTS_SHOWN);
   const all = members
     .flatMap(({ report }) =>
       (report?.events ?? []).map((event, _at, seen) => {
@@ -132,14 +135,17 @@ function Events({ members }: { readonly members: readonly Member[] }): VNode {
   );
   return (
     <Panel title="Elections and changes of members">
-      {events.length === 0 && <Hint>None since the members started.</Hint>}
+      {events.length === 0 && <Hint>None since the members that respond were started.</Hint>}
       <ol class="events">
-        {events.slice(0, EVENTS_SHOWN).map(({ atMs, id, text }) => (
+        {events.slice(0, limit).map(({ atMs, id, text }) => (
           <li key={id}>
             <time>{moment(atMs)}</time> <span>{visible(sentence(text))}</span>
           </li>
         ))}
       </ol>
+      {events.length > limit && (
+        <More onClick={() => setLimit(events.length)}>These are the latest {limit}.</More>
+      )}
     </Panel>
   );
 }
@@ -153,8 +159,8 @@ function Agents({ agents }: { readonly agents: readonly KnownMember[] }): VNode 
     >
       {agents.length === 0 ? (
         <Hint>
-          None. <code>caucus node --seed HOST:PORT</code> starts one, which serves the programs of
-          its machine.
+          This node knows of none. <code>caucus node --seed HOST:PORT</code> starts one, which
+          serves the programs of its machine.
         </Hint>
       ) : (
         <div class="short">

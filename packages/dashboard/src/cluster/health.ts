@@ -41,9 +41,6 @@ export function verdictOf(
   findings: readonly string[],
 ): Verdict {
   if (cluster.clusterId === undefined) return { tone: "warn", title: "No cluster yet" };
-  // A removed node still lists itself: the leader stops sending to it first.
-  if (findings.some((text) => text.includes("this node was permanently removed")))
-    return { tone: "warn", title: "This node was removed: open a member below" };
   if (spareVoters(members) < 0) return { tone: "bad", title: "No quorum" };
   if (cluster.leader === undefined) return { tone: "bad", title: "No leader" };
   if (members.some(({ answers }) => !answers)) return { tone: "warn", title: "Degraded" };

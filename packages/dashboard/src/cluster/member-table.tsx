@@ -46,7 +46,7 @@ export function MemberTable({ known, members }: MemberTableProps): VNode {
         const { state = "unknown", version = "–" } =
           known.find((node) => node.id === String(id)) ?? {};
         return (
-          <tr key={id}>
+          <tr key={member.key}>
             <th scope="row">{id}</th>
             <td>
               <RoleBadge member={member} />

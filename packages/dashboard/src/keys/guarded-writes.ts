@@ -8,26 +8,28 @@ export type Outcome =
   /** `theirs` is undefined if the key has been deleted. */
   | { readonly kind: "conflict"; readonly theirs: Version | undefined };
 
-/** An undefined value deletes. A key keeps its lease and its holder, and by default its flags. */
+export type Content = Pick<Version, "flags" | "lease" | "value">;
+
+/** Undefined content deletes. A key keeps its holder. */
 export async function replace(
   client: Client,
   key: string,
   seen: Version | undefined,
-  value: Uint8Array | undefined,
-  flags: string | undefined = seen?.flags,
+  content: Content | undefined,
 ): Promise<Outcome> {
   const keys = client.bytes();
-  const put = (bytes: Uint8Array) =>
+  const put = ({ flags, lease, value }: Content) =>
     ({
       op: "put",
       key,
-      value: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join("")),
+      value: btoa(Array.from(value, (byte) => String.fromCharCode(byte)).join("")),
       encoding: "base64",
-      ...(seen?.lease !== undefined && { lease: seen.lease }),
-      ...(flags !== undefined && flags !== "0" && { flags }),
+      // Only its owner may name a lease, but every writer may keep it.
+      ...(lease !== undefined && (lease === seen?.lease ? { keep_lease: true } : { lease })),
+      ...(flags !== undefined && { flags }),
     }) as const;
   const { succeeded } = await keys
-    .transaction({ success: [value === undefined ? { op: "delete", key } : put(value)] })
+    .transaction({ success: [content === undefined ? { op: "delete", key } : put(content)] })
     .if({ key, modRevision: seen?.modRevision ?? 0 })
     .commit();
   return succeeded ? { kind: "done" } : { kind: "conflict", theirs: await keys.get(key) };
@@ -36,10 +38,12 @@ export async function replace(
 /** Like {@link replace}, but a conflict rejects. */
 export async function requireReplaced(...change: Parameters<typeof replace>): Promise<void> {
   if ((await replace(...change)).kind === "done") return;
-  throw new CaucusError(
-    "conflict",
-    "nothing was changed: somebody else has changed this key meanwhile. Cancel to see it",
-  );
+  throw changedMeanwhile();
+}
+
+export function changedMeanwhile(): CaucusError {
+  const message = "this attempt changed nothing: the key has changed meanwhile. Cancel to see it";
+  return new CaucusError("conflict", message);
 }
 
 /** How many keys had a prefix at a revision. */
@@ -60,6 +64,6 @@ export async function deleteCounted(client: Client, { prefix, revision }: Census
   if ((await guarded.delete({ prefix }).commit()).succeeded) return;
   throw new CaucusError(
     "conflict",
-    "nothing was deleted: somebody has added a key meanwhile. Cancel, and begin again to count anew",
+    "this attempt deleted nothing: a key was added meanwhile. Cancel, and begin again to count anew",
   );
 }

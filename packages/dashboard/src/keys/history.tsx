@@ -2,13 +2,13 @@
 import type { Client, RevisionChanges } from "@caucus/client";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { Hint, Show } from "../parts/blocks.tsx";
-import { Confirm } from "../parts/confirm.tsx";
+import { Facts, Hint, Show } from "../parts/blocks.tsx";
+import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
-import { every, useLive } from "../parts/use-live.ts";
+import { every, noneIf, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { exactMoment, number, size } from "../parts/words.ts";
-import { requireReplaced, type Version } from "./guarded-writes.ts";
+import { type Content, requireReplaced, type Version } from "./guarded-writes.ts";
 import { Difference, Value } from "./value.tsx";
 
 const PAGE_VERSIONS = 8;
@@ -83,39 +83,52 @@ export function History({ current, mayWrite, name, newest }: HistoryProps): VNod
   );
 }
 
-/** The last version of a key that does not exist, as long as the history has its deletion. */
+/** The last version of a key that did not exist at `revision`, as long as the history has its deletion. */
 export function DeletedHistory({
   mayWrite,
   name,
-}: Pick<HistoryProps, "mayWrite" | "name">): VNode | null {
+  revision,
+}: Pick<HistoryProps, "mayWrite" | "name"> & { readonly revision: number }): VNode {
   const { client } = useSession();
-  const load = async (signal: AbortSignal): Promise<Deletion> => {
+  const load = async (signal: AbortSignal) => {
     const change = await lastOf(client.changes({ key: name }, { signal }));
-    return {
-      change,
-      last: change && (await client.bytes().get(name, { revision: change.revision - 1, signal })),
-    };
+    const before = change && { revision: change.revision - 1, signal };
+    const last = before && (await client.bytes().get(name, before).catch(noneIf("compacted")));
+    return { change, last };
   };
-  const { change, last } = useLive(load, every(ONCE_MS), [name]).value ?? {};
-  if (change === undefined || last === undefined) return null;
   return (
-    <>
-      <Hint>
-        Deleted at revision {number(change.revision)}
-        <MadeBy name={name} revision={change.revision} />
-      </Hint>
-      <History name={name} newest={last} current={undefined} mayWrite={mayWrite} />
-    </>
+    <Show live={useLive(load, every(ONCE_MS), [name, revision])}>
+      {({ change, last }) =>
+        change === undefined || last === undefined ? (
+          <Hint>The history that the cluster keeps has no version of it.</Hint>
+        ) : (
+          <>
+            <Hint>
+              Deleted at revision {number(change.revision)}
+              <MadeBy name={name} revision={change.revision} />
+            </Hint>
+            <History
+              key={change.revision}
+              name={name}
+              newest={last}
+              current={undefined}
+              mayWrite={mayWrite}
+            />
+          </>
+        )
+      }
+    </Show>
   );
 }
 
-interface Deletion {
-  readonly change: RevisionChanges | undefined;
-  readonly last: Version | undefined;
-}
-
 /** The time and the user of a change. Shows nothing if they are compacted. */
-function MadeBy({ name, revision }: { readonly name: string; readonly revision: number }): VNode {
+export function MadeBy({
+  name,
+  revision,
+}: {
+  readonly name: string;
+  readonly revision: number;
+}): VNode {
   const { client } = useSession();
   const load = async (signal: AbortSignal): Promise<Partial<RevisionChanges>> =>
     (await lastOf(client.changes({ key: name }, { from: revision, until: revision, signal })).catch(
@@ -136,45 +149,75 @@ async function lastOf<Item>(items: AsyncIterable<Item>): Promise<Item | undefine
   return last;
 }
 
+/** Besides the value, a version has flags and a lease. */
 function Change({
   before,
   version,
 }: {
-  readonly version: Version;
-  readonly before: Version | undefined;
+  readonly version: Content;
+  readonly before: Content | undefined;
 }): VNode {
-  if (before !== undefined) return <Difference before={before.value} after={version.value} />;
-  return <Value label={`Version ${version.version}`} bytes={version.value} />;
+  const [flags = "0", oldFlags = "0"] = [version.flags, before?.flags];
+  const [lease = "none", oldLease = "none"] = [version.lease, before?.lease];
+  const told = (old: string, now: string): string | undefined =>
+    old === now ? undefined : before ? `${old} → ${now}` : now;
+  return (
+    <>
+      <Facts of={{ "Consul's flags": told(oldFlags, flags), Lease: told(oldLease, lease) }} />
+      {before ? (
+        <Difference before={before.value} after={version.value} />
+      ) : (
+        <Value label="Its value" bytes={version.value} />
+      )}
+    </>
+  );
 }
 
 interface PutBackProps extends Pick<HistoryProps, "current" | "name"> {
   readonly old: Version;
-  readonly onDone: (written: Version) => void;
+  readonly onDone: (written: Version | undefined) => void;
 }
 
 function PutBack({ current, name, old, onDone }: PutBackProps): VNode {
   const { client } = useSession();
-  const [seen, setSeen] = useState(current);
-  const act = async (): Promise<void> => {
-    await requireReplaced(client, name, seen, old.value, old.flags ?? "0");
-    onDone((await client.bytes().get(name)) ?? old);
+  const canHave = async (lease: string): Promise<boolean> =>
+    lease === current?.lease ||
+    (await client.leases
+      .show(lease, { limit: 1 })
+      .catch(noneIf("not_found", "permission_denied"))) !== undefined;
+  const plan = async (): Promise<Plan> => {
+    const lease = old.lease !== undefined && (await canHave(old.lease)) ? old.lease : undefined;
+    const content = { value: old.value, flags: old.flags, lease };
+    return {
+      question: `Put version ${old.version} of ${name} back?`,
+      body: (
+        <>
+          <p>It is written as a new version, unless the key changes meanwhile.</p>
+          {lease !== old.lease && (
+            <p class="notice warn">
+              Its lease {old.lease} has ended, or is another user's. The new version has none, and
+              does not expire.
+            </p>
+          )}
+          {lease !== undefined && <p class="notice warn">It ends with its lease {lease}.</p>}
+          {old.holder !== current?.holder && (
+            <p class="notice warn">Who holds the key as a lock is not put back.</p>
+          )}
+          <Change before={current} version={content} />
+        </>
+      ),
+      async act() {
+        await requireReplaced(client, name, current, content);
+        onDone(
+          await client
+            .bytes()
+            .get(name)
+            .catch(() => undefined),
+        );
+      },
+    };
   };
-  return (
-    <Confirm
-      label="Put back"
-      question={`Put version ${old.version} back?`}
-      onOpen={() => setSeen(current)}
-      act={act}
-    >
-      <p>Its value is written as a new version, unless the key changes meanwhile.</p>
-      {seen?.lease === undefined && old.lease !== undefined && (
-        <p class="notice warn">
-          That version had a lease. The new one has none, and does not expire.
-        </p>
-      )}
-      <Change before={seen} version={old} />
-    </Confirm>
-  );
+  return <Confirm label="Put back" plan={plan} />;
 }
 
 /** One more than a page, which is what the last one is compared with. */

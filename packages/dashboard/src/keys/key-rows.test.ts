@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Client, ListOptions } from "@caucus/client";
-import { type KeyRows, readRows } from "./key-rows.ts";
+import { isCurrentAt, type KeyRows, readRows } from "./key-rows.ts";
 
 const { signal } = new AbortController();
 
@@ -26,8 +26,8 @@ function storeOf(keys: (string | Buffer)[]) {
       return { entries, more: found.length > limit, revision: 1 };
     },
   };
-  const read = (prefix: string, before?: KeyRows, start = 0) =>
-    readRows(store as unknown as Client, prefix, before, start, signal);
+  const read = (prefix: string, before?: KeyRows, top = 0) =>
+    readRows(store as unknown as Client, prefix, before, top, signal);
   return { store, read };
 }
 
@@ -69,4 +69,15 @@ test("only the window is read again, and the rows around it stay", async () => {
   rows = await read("k", rows, 250);
   assert.deepEqual([rows.rows.length, rows.isWhole, store.sent], [1_000, true, 400]);
   assert.deepEqual(paths(rows).slice(299, 302), ["key k00299", "key k00301", "key k00301x"]);
+});
+
+test("the rows in sight are current, also among large folders and after all keys are gone", async () => {
+  const { read, store } = storeOf(
+    numbered("f", 90).flatMap((folder) => numbered(`${folder}/`, 101)),
+  );
+  let rows = await read("f");
+  rows = await read("f", rows, 60);
+  assert.ok(isCurrentAt(rows, 60) && !isCurrentAt(rows, 10));
+  store.keys = [];
+  assert.deepEqual((await read("f", rows, 60)).rows, []);
 });

@@ -5,8 +5,11 @@
 import type { Client, ListEntry } from "@caucus/client";
 
 /** So many rows are read at once, unless that takes more requests than this. */
-export const WINDOW_ROWS = 400;
+const WINDOW_ROWS = 400;
 const REQUESTS_MAX = 16;
+/** More than a screen shows. These, and a margin on each side, are read whatever it takes. */
+const SIGHT_ROWS = 48;
+const MARGIN_ROWS = 16;
 /** Sorts after every key in a folder, but for those that are no text. */
 const FOLDER_END = "\xff".repeat(8);
 
@@ -22,24 +25,42 @@ export interface KeyRows {
   readonly rows: readonly KeyRow[];
   /** Whether nothing follows the last row. */
   readonly isWhole: boolean;
+  /** The rows from `start` to before `end` are of the last reading. The others may be old. */
+  readonly start: number;
+  /** Infinity if that reading came to the end. */
+  readonly end: number;
   readonly revision: number;
+}
+
+/** Whether all rows in sight are of the last reading. */
+export function isCurrentAt({ end, start }: KeyRows, top: number): boolean {
+  return start <= top && top + SIGHT_ROWS <= end;
+}
+
+export function isAllCurrent({ end, start }: KeyRows): boolean {
+  return start === 0 && end === Number.POSITIVE_INFINITY;
 }
 
 type Lister = Pick<Client, "list">;
 
-/** Reads the rows from `start` on anew, and keeps the others. */
+/** Reads anew the rows that are in sight from `top` on, and keeps the others. */
 export async function readRows(
   client: Lister,
   prefix: string,
   before: KeyRows | undefined,
-  start: number,
+  top: number,
   signal: AbortSignal,
 ): Promise<KeyRows> {
   const old = before?.rows ?? [];
+  const isShort = before !== undefined && isAllCurrent(before) && old.length <= WINDOW_ROWS;
+  const start = isShort ? 0 : Math.max(0, Math.min(top, old.length) - MARGIN_ROWS);
   const rows = old.slice(0, start);
+  const wantsMore = (requests: number): boolean =>
+    rows.length < top + SIGHT_ROWS + MARGIN_ROWS ||
+    (requests < REQUESTS_MAX && rows.length < start + WINDOW_ROWS);
   let after = endOf(rows.at(-1));
   let [revision, limit] = [0, WINDOW_ROWS];
-  for (let requests = 0; requests < REQUESTS_MAX && rows.length < start + WINDOW_ROWS; requests++) {
+  for (let requests = 0; wantsMore(requests); requests++) {
     const from =
       after === undefined ? {} : ({ after: btoa(after), afterEncoding: "base64" } as const);
     const page = await client.list(prefix, {
@@ -56,7 +77,10 @@ export async function readRows(
       if (row.order !== rows.at(-1)?.order) rows.push(row);
       after = [endOf(row) as string, orderOf(entry)].sort((a, b) => (a < b ? 1 : -1))[0];
     }
-    if (!page.more) return { rows, isWhole: true, revision };
+    // All that was in sight is gone, and so may be the rows before it.
+    if (!page.more && start > 0 && rows.length === start)
+      return await readRows(client, prefix, undefined, 0, signal);
+    if (!page.more) return { rows, isWhole: true, start, end: Number.POSITIVE_INFINITY, revision };
     // Where folders are large, most of a page is wasted.
     limit = rows.length - count < 4 ? 16 : WINDOW_ROWS;
   }
@@ -65,6 +89,8 @@ export async function readRows(
   return {
     rows: rows.concat(rest),
     isWhole: rest.length > 0 && before?.isWhole === true,
+    start,
+    end: rows.length,
     revision,
   };
 }

@@ -1,8 +1,8 @@
 /** One key: its value, its history, and what may be done to it. */
 import type { VNode } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import { Facts, Hint, Panel, Show } from "../parts/blocks.tsx";
-import { Confirm } from "../parts/confirm.tsx";
+import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { go, hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { useMay } from "../parts/use-live.ts";
@@ -28,7 +28,7 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
     useMay({ verb: "delete", key }),
   ];
   const live = useKey(key);
-  const { current, isLocal, last } = live.value ?? {};
+  const { current, isLocal, revision = 0 } = live.value ?? {};
   const isEditing = view === "edit" && mayWrite;
   // The editor takes the focus with it, so the link that opened it gets it back.
   const edit = useRef<HTMLAnchorElement>(null);
@@ -50,7 +50,11 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
     </>
   );
   return (
-    <Panel title={<span class="code key-name">{visible(key)}</span>} actions={actions}>
+    <Panel
+      title={<span class="code key-name">{visible(key)}</span>}
+      actions={actions}
+      isWanted={live.value !== undefined}
+    >
       {isLocal && (
         <p class="notice warn own-failure" role="status">
           The cluster does not confirm this. It is from this node's copy, and may be old.
@@ -58,7 +62,7 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
       )}
       <Show live={live}>
         {() => {
-          if (isEditing) return <Editor name={key} seen={current} close={close} />;
+          if (isEditing) return <Editor name={key} current={current} close={close} />;
           if (current)
             return (
               <Existing
@@ -72,11 +76,7 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
           return (
             <>
               <Hint>This key does not exist. It appears here when it is written.</Hint>
-              {last ? (
-                <History name={key} newest={last} current={undefined} mayWrite={mayWrite} />
-              ) : (
-                <DeletedHistory name={key} mayWrite={mayWrite} />
-              )}
+              {!isLocal && <DeletedHistory name={key} revision={revision} mayWrite={mayWrite} />}
             </>
           );
         }}
@@ -126,25 +126,23 @@ function Existing(
 
 function Delete({ current, name }: { readonly name: string; readonly current: Version }): VNode {
   const { client } = useSession();
-  const [seen, setSeen] = useState(current);
-  return (
-    <Confirm
-      label="Delete"
-      question="Delete this key?"
-      isGrave
-      onOpen={() => setSeen(current)}
-      act={() => requireReplaced(client, name, seen, undefined)}
-    >
-      <p>
-        <code>{visible(name)}</code> is deleted, unless it has changed since revision{" "}
-        {number(seen.modRevision)}. You can put it back while the history is kept.
-      </p>
-      {seen.holder !== undefined && (
-        <p class="notice warn">A session holds it, and loses that lock.</p>
-      )}
-      {seen.lease !== undefined && (
-        <p class="notice warn">It has a lease. If it stands for a lock, its holder loses that.</p>
-      )}
-    </Confirm>
-  );
+  const plan = (): Plan => ({
+    question: `Delete the key ${name}?`,
+    body: (
+      <>
+        <p>
+          <code>{visible(name)}</code> is deleted, unless it has changed since revision{" "}
+          {number(current.modRevision)}. You can put it back while the history is kept.
+        </p>
+        {current.holder !== undefined && (
+          <p class="notice warn">A session holds it, and loses that lock.</p>
+        )}
+        {current.lease !== undefined && (
+          <p class="notice warn">It has a lease. If it stands for a lock, its holder loses that.</p>
+        )}
+      </>
+    ),
+    act: () => requireReplaced(client, name, current, undefined),
+  });
+  return <Confirm label="Delete" isGrave plan={plan} />;
 }

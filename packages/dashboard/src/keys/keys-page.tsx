@@ -1,29 +1,29 @@
 /** The keys as a tree, beside the one that is chosen. */
 import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { Hint, Panel, Search, Show } from "../parts/blocks.tsx";
+import { Hint, Name, Panel, Search, Show } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
-import { go, hrefOf, type Route } from "../parts/route.ts";
+import { go, hrefOf, placeOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { onChange, useLive, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
+import { BinaryKey } from "./binary-key.tsx";
 import { DeletePrefix } from "./delete-prefix.tsx";
+import { draftsOf } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
-import { type KeyRow, type KeyRows, readRows, WINDOW_ROWS } from "./key-rows.ts";
+import { isAllCurrent, isCurrentAt, type KeyRow, type KeyRows, readRows } from "./key-rows.ts";
 import { KeyView } from "./key-view.tsx";
 import { ReadableKeys } from "./readable-keys.tsx";
 
-/** Rows are read anew before those in sight come this near to the edge of what was read. */
-const MARGIN_ROWS = 100;
-
 export function KeysPage({ query }: Route): VNode {
   const [prefix, key, view] = [query.get("prefix") ?? "", query.get("key"), query.get("view")];
+  const bytes = query.get("bytes");
   const [mayRead, mayWrite] = [useMay({ verb: "read", prefix }), useMay({ verb: "write", prefix })];
   const mayDelete = useMay({ verb: "delete", prefix });
   const actions = (
     <>
-      {prefix !== "" && mayRead && mayDelete && <DeletePrefix key={prefix} prefix={prefix} />}
+      {prefix !== "" && mayRead && mayDelete && <DeletePrefix prefix={prefix} />}
       {mayWrite && (
         <a class="button" href={hrefOf("keys", { prefix, view: "new" })}>
           New key
@@ -37,22 +37,24 @@ export function KeysPage({ query }: Route): VNode {
         <Search
           label="Keys that begin with"
           value={prefix}
+          isExact
           onSearch={(text) => go("keys", { prefix: text })}
         />
         <Crumbs prefix={prefix} />
-        {mayRead && <Level key={prefix} prefix={prefix} chosen={key} />}
-        {mayRead === false && <ReadableKeys prefix={prefix} />}
+        <Unsaved open={view === "new" || view === "edit" ? `${view} ${key ?? prefix}` : ""} />
+        {mayRead && (
+          <Level key={prefix} prefix={prefix} chosen={bytes ? `bytes ${bytes}` : `key ${key}`} />
+        )}
+        {mayRead === false && <ReadableKeys page="keys" prefix={prefix} />}
+        {mayRead === undefined && <Hint>Asking the cluster what this token may read…</Hint>}
       </Panel>
       {key !== null ? (
         <KeyView key={key} name={key} prefix={prefix} view={view} />
+      ) : bytes !== null ? (
+        <BinaryKey key={bytes} base64={bytes} prefix={prefix} />
       ) : view === "new" && mayWrite ? (
-        <Panel title="New key">
-          <Editor
-            name={prefix}
-            isNew
-            seen={undefined}
-            close={(saved) => go("keys", { prefix, key: saved })}
-          />
+        <Panel key={prefix} title="New key" isWanted>
+          <Editor name={prefix} isNew close={(saved) => go("keys", { prefix, key: saved })} />
         </Panel>
       ) : (
         <div class="panel blank">
@@ -64,6 +66,30 @@ export function KeysPage({ query }: Route): VNode {
         </div>
       )}
     </div>
+  );
+}
+
+/** Leads back to the drafts, but for the one that is `open`. */
+function Unsaved({ open }: { readonly open: string }): VNode | null {
+  const drafts = draftsOf(useSession().user).filter(
+    ({ isNew, name }) => `${isNew ? "new" : "edit"} ${name}` !== open,
+  );
+  if (drafts.length === 0) return null;
+  return (
+    <p class="notice warn links">
+      Not saved:
+      {drafts.map(({ isNew, key, name }) => (
+        <a
+          key={`${isNew} ${name}`}
+          href={hrefOf(
+            "keys",
+            isNew ? { prefix: name, view: "new" } : { ...placeOf(key), view: "edit" },
+          )}
+        >
+          {visible(isNew ? `new key ${key}`.trimEnd() : key)}
+        </a>
+      ))}
+    </p>
   );
 }
 
@@ -85,80 +111,78 @@ function Crumbs({ prefix }: { readonly prefix: string }): VNode {
   );
 }
 
-function Level({
-  chosen,
-  prefix,
-}: {
-  readonly prefix: string;
-  readonly chosen: string | null;
-}): VNode {
+function idOf({ kind, path }: KeyRow): string {
+  return `${kind} ${path}`;
+}
+
+function Level({ chosen, prefix }: { readonly prefix: string; readonly chosen: string }): VNode {
   const { client } = useSession();
-  const sight = useRef({ top: 0, start: 0, isReading: true }).current;
+  const sight = useRef({ top: 0, isReading: true }).current;
   const live = useLive<KeyRows>(
-    async (signal, before) => {
-      // Where few rows came of many requests, the reading goes on at their end.
-      const count = before?.rows.length ?? 0;
-      const isShort = before?.isWhole === false && count - sight.top < MARGIN_ROWS;
-      sight.start = isShort ? count : Math.max(0, Math.min(count, sight.top - MARGIN_ROWS));
+    (signal, before) => {
       sight.isReading = true;
-      return await readRows(client, prefix, before, sight.start, signal).finally(() => {
+      return readRows(client, prefix, before, sight.top, signal).finally(() => {
         sight.isReading = false;
       });
     },
     onChange(client, { prefix }),
     [prefix],
   );
-  const look = (): void => {
-    const { isWhole = true, rows = [] } = live.value ?? {};
-    const isAbove = sight.top < sight.start - MARGIN_ROWS;
-    const isBelow = sight.top > sight.start + WINDOW_ROWS - MARGIN_ROWS;
-    const needsMore = !isWhole && rows.length - sight.top < MARGIN_ROWS;
-    if (sight.isReading || live.error || !(isAbove || isBelow || needsMore)) return;
+  const look = (top: number): void => {
+    sight.top = top;
+    if (sight.isReading || live.error || !live.value || isCurrentAt(live.value, top)) return;
     sight.isReading = true;
     live.refresh();
   };
-  useEffect(look, [live.value]);
-  const scrolled = (top: number): void => {
-    sight.top = top;
-    look();
-  };
+  useEffect(() => look(Math.min(sight.top, live.value?.rows.length ?? 0)), [live.value]);
   return (
     <Show live={live}>
-      {({ isWhole, rows }) =>
-        rows.length === 0 ? (
-          <Hint>
-            {prefix === "" ? (
-              "There are no keys yet. They appear here as they are written."
-            ) : (
-              <>
-                No key begins with this. Try a shorter prefix, or{" "}
-                <a href={hrefOf("keys", { prefix, key: prefix })}>
-                  look for a deleted key of this name
-                </a>
-                .
-              </>
-            )}
-          </Hint>
-        ) : (
-          <>
+      {(level) => (
+        <>
+          {level.rows.length === 0 ? (
+            <Hint>
+              {prefix === ""
+                ? "There are no keys yet. They appear here as they are written."
+                : "No key begins with this."}
+            </Hint>
+          ) : (
             <LongList
               label="Keys and folders"
-              items={rows}
-              isWhole={isWhole}
-              keyOf={({ order }) => order}
-              onScroll={scrolled}
+              items={level.rows}
+              isWhole={level.isWhole}
+              keyOf={idOf}
+              chosen={chosen}
+              onScroll={look}
             >
-              {(row) => <Row row={row} prefix={prefix} isChosen={row.path === chosen} />}
+              {(row) => <Row row={row} prefix={prefix} isChosen={idOf(row) === chosen} />}
             </LongList>
-            <footer>
-              {isWhole
-                ? counted(rows.length, "entry", "entries")
-                : `The first ${counted(rows.length, "entry", "entries")}; scroll for more`}
-            </footer>
-          </>
-        )
-      }
+          )}
+          <Footer level={level} prefix={prefix} />
+        </>
+      )}
     </Show>
+  );
+}
+
+function Footer({ level, prefix }: { readonly level: KeyRows; readonly prefix: string }): VNode {
+  const { isWhole, rows } = level;
+  const count = counted(rows.length, "entry", "entries");
+  const mayBeDeleted =
+    prefix !== "" && rows[0]?.path !== prefix && (rows.length === 0 || !prefix.endsWith("/"));
+  return (
+    <footer>
+      {isAllCurrent(level)
+        ? count
+        : isWhole
+          ? `About ${count}`
+          : `The first ${count}; scroll for more`}
+      {prefix !== prefix.trim() && (
+        <a href={hrefOf("keys", { prefix: prefix.trim() })}>Search without the blanks</a>
+      )}
+      {mayBeDeleted && (
+        <a href={hrefOf("keys", { prefix, key: prefix })}>Look for a deleted key of this name</a>
+      )}
+    </footer>
   );
 }
 
@@ -171,16 +195,14 @@ function Row({
   readonly prefix: string;
   readonly isChosen: boolean;
 }): VNode {
-  if (kind === "bytes") return <span class="row code faint">not text; in base64: {path}</span>;
-  const href =
-    kind === "folder" ? hrefOf("keys", { prefix: path }) : hrefOf("keys", { prefix, key: path });
+  const name = path.slice(prefix.lastIndexOf("/") + 1) || path;
   return (
     <a
-      class={`row ${kind}`}
-      href={href}
-      aria-current={isChosen && kind === "key" ? "true" : undefined}
+      class={kind === "folder" ? "row folder" : "row key"}
+      href={hrefOf("keys", kind === "folder" ? { prefix: path } : { prefix, [kind]: path })}
+      aria-current={isChosen ? "true" : undefined}
     >
-      <span class="name code">{visible(path.slice(prefix.lastIndexOf("/") + 1) || path)}</span>
+      <Name isCode text={kind === "bytes" ? `in base64: ${path}` : name} />
     </a>
   );
 }

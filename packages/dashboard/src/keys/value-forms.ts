@@ -56,10 +56,19 @@ export function bytesOf(form: EditedForm, text: string): Uint8Array {
   if (form !== "hex")
     return new TextEncoder().encode(form === "crlf" ? text.replaceAll("\n", "\r\n") : text);
   const digits = text.replace(/\s/g, "");
-  if (/[^0-9a-f]/i.test(digits) || digits.length % 2 === 1) {
+  if (!isHex(digits)) {
     throw new CaucusError("invalid_argument", "hex must be pairs of the digits 0 to 9 and a to f");
   }
   return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+}
+
+export function isHex(text: string): boolean {
+  const digits = text.replace(/\s/g, "");
+  return !/[^0-9a-f]/i.test(digits) && digits.length % 2 === 0;
+}
+
+export function isSame(a: Uint8Array, b: Uint8Array): boolean {
+  return a.length === b.length && a.every((byte, at) => byte === b[at]);
 }
 
 export function isJson(text: string): boolean {

@@ -1,10 +1,10 @@
 /** Shows values, and what differs between two. */
 import { diffLines } from "diff";
 import type { ComponentChildren, VNode } from "preact";
-import { useMemo } from "preact/hooks";
-import { Hint } from "../parts/blocks.tsx";
+import { useMemo, useState } from "preact/hooks";
+import { Hint, More } from "../parts/blocks.tsx";
 import { visible } from "../parts/visible.tsx";
-import { bestForm, type Form, shownAs } from "./value-forms.ts";
+import { bestForm, type Form, isSame, shownAs } from "./value-forms.ts";
 
 /** A browser takes seconds to lay out much more. */
 const CHARACTERS_MAX = 200_000;
@@ -19,18 +19,17 @@ interface ValueProps {
 
 export function Value({ bytes, form = bestForm(bytes), label }: ValueProps): VNode {
   const text = useMemo(() => shownAs(form, bytes), [form, bytes]);
+  const [length, setLength] = useState(CHARACTERS_MAX);
   if (bytes.length === 0) return <Hint>The value is empty.</Hint>;
   if (text === undefined) return <Hint>The value is not {form}. Hex shows any value.</Hint>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: The keyboard must scroll it.
     <section class="value" tabIndex={0} aria-label={label}>
       <pre class={form}>
-        {visible(text.slice(0, CHARACTERS_MAX), text.includes("\n") ? "block" : "line")}
+        {visible(text.slice(0, length), text.includes("\n") ? "block" : "line")}
       </pre>
-      {text.length > CHARACTERS_MAX && (
-        <Hint>
-          This is the beginning. <code>caucus kv get</code> gives all of it.
-        </Hint>
+      {text.length > length && (
+        <More onClick={() => setLength(5 * length)}>This is the beginning.</More>
       )}
     </section>
   );
@@ -45,14 +44,26 @@ export function Difference({
 }): VNode {
   const parts = useMemo(() => {
     const forms = [bestForm(before), bestForm(after)];
-    const form = forms.includes("hex") ? "hex" : forms.includes("text") ? "text" : "JSON";
+    // Indenting would hide a difference that is only in the layout.
+    const isAlike = (): boolean => shownAs("JSON", before) === shownAs("JSON", after);
+    const form = forms.includes("hex")
+      ? "hex"
+      : forms.includes("text") || isAlike()
+        ? "text"
+        : "JSON";
     const [old = "", now = ""] = [before, after].map((bytes) => `${shownAs(form, bytes)}\n`);
     const isSmall = old.length + now.length <= 2 * CHARACTERS_MAX;
     return isSmall ? diffLines(old, now, { timeout: DIFFERENCE_MS_MAX }) : undefined;
   }, [before, after]);
-  if (parts === undefined) return <Hint>These values are too large to compare here.</Hint>;
-  if (parts.every(({ added, removed }) => !added && !removed))
-    return <Hint>The same content as before.</Hint>;
+  if (isSame(before, after)) return <Hint>The same value as before.</Hint>;
+  if (parts === undefined) {
+    return (
+      <>
+        <Hint>The values differ, and are too large to compare here. This is the whole value.</Hint>
+        <Value label="The whole value" bytes={after} />
+      </>
+    );
+  }
   const marked = (sign: string, lines: string): ComponentChildren =>
     lines
       .split("\n")

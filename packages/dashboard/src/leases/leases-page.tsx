@@ -3,115 +3,65 @@ import type { VNode } from "preact";
 import { Hint, Lacks, Panel, Search, Show, Table } from "../parts/blocks.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
-import { every, useLive, useMay } from "../parts/use-live.ts";
+import { every, noneIf, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { number } from "../parts/words.ts";
-import { leaseIdOf } from "./consul-session.tsx";
-import { LeaseView, LockView, Remaining, timeToLive } from "./details.tsx";
+import { readingsOf } from "./lease-ids.ts";
+import { findLease, LeaseView, Remaining, timeToLive } from "./lease-view.tsx";
+import { Locks } from "./lock-list.tsx";
+import { LockView, type Place } from "./lock-view.tsx";
 
-const EVERY_MS = 2_000;
 /** The remaining time of each lease takes a request of its own. */
-const LEASES_EVERY_MS = 5_000;
+const EVERY_MS = 5_000;
 const PAGE_ROWS = 12;
 
-type Place = Readonly<Record<string, string>>;
-
 export function LeasesPage({ query }: Route): VNode {
-  const mayList = useSession().rights.has("leases:manage");
-  const mayRead = useMay({ verb: "read", prefix: "" });
+  const { client, has } = useSession();
   const place: Place = Object.fromEntries(query);
-  const { lease = "", lock = "" } = place;
-  const isId = /^\d+$/.test(leaseIdOf(lease));
+  const { find = "", lease = "", lock = "" } = place;
+  const openLease = async (text: string): Promise<void> => {
+    const { hash } = location;
+    const isUnclear = readingsOf(text).length > 1;
+    const found = isUnclear ? await findLease(client, text).catch(() => undefined) : undefined;
+    if (location.hash === hash) go("leases", { ...place, lease: found ?? text });
+  };
   return (
     <div class="halves">
       <div class="stack">
         <Panel title="Locks and elections">
           <Search
-            label="Name of a lock"
-            value={lock}
-            onSearch={(text) => go("leases", { ...place, lock: text })}
+            label="Name of a lock, or a part of it"
+            value={find}
+            onSearch={(text) => go("leases", { ...place, find: text, lock: undefined })}
           />
-          {mayList && mayRead && <Locks place={place} />}
-          {(!mayList || mayRead === false) && (
-            <Lacks
-              right="leases:manage"
-              what="You can look up a lock by its name. Besides reading all keys, listing all"
-            />
-          )}
+          <Locks find={find} place={place} />
         </Panel>
-        {lock !== "" && <LockView name={lock} place={place} />}
+        {lock !== "" && <LockView key={lock} name={lock} place={place} />}
       </div>
       <div class="stack">
         <Panel title="Leases and sessions">
-          <Search
-            label="Id of a lease or a session"
-            value={lease}
-            onSearch={(text) => go("leases", { ...place, lease: text.trim() })}
-          />
-          {mayList ? (
+          <Search label="Id of a lease or a session" value={lease} onSearch={openLease} />
+          {lease !== "" && readingsOf(lease).length === 0 && (
+            <p class="notice warn">
+              The id of a lease is a number, decimal or hexadecimal, and that of a session is a
+              UUID.
+            </p>
+          )}
+          {has("leases:manage") ? (
             <Leases place={place} />
           ) : (
             <Lacks right="leases:manage" what="You can look up your own leases. Listing all" />
           )}
         </Panel>
-        {isId && <LeaseView key={lease} id={lease} />}
-        {lease !== "" && !isId && (
-          <Hint>A lease id is a number, and a session id is a UUID. The list shows names.</Hint>
-        )}
+        {readingsOf(lease).length > 0 && <LeaseView key={lease} text={lease} />}
       </div>
     </div>
   );
 }
 
-function Locks({ place }: { readonly place: Place }): VNode {
-  const { client } = useSession();
-  const after = place["locks-after"];
-  const live = useLive(
-    (signal) => client.listLocks({ after, limit: PAGE_ROWS, signal }),
-    every(EVERY_MS),
-    [after],
-  );
-  return (
-    <Show live={live}>
-      {({ locks, next }) => (
-        <>
-          {locks.length === 0 ? (
-            <Hint>
-              No lease holds a lock; <code>caucus lock NAME -- COMMAND</code> takes one. For the
-              locks of Consul's clients, look up the key above, or choose a session.
-            </Hint>
-          ) : (
-            <Table
-              label="Locks that are held"
-              columns={["Lock", "Lease of the holder", "Waiting#"]}
-            >
-              {locks.map(({ lease, name, nameEncoding, waiters }) => (
-                <tr key={name}>
-                  <th scope="row" class="code">
-                    {nameEncoding === "base64" ? (
-                      `in base64: ${name}`
-                    ) : (
-                      <a href={hrefOf("leases", { ...place, lock: name })}>{visible(name)}</a>
-                    )}
-                  </th>
-                  <td class="code">
-                    <a href={hrefOf("leases", { ...place, lease })}>{lease}</a>
-                  </td>
-                  <td class="figure">{number(waiters)}</td>
-                </tr>
-              ))}
-            </Table>
-          )}
-          <Pages place={place} name="locks-after" next={next} />
-        </>
-      )}
-    </Show>
-  );
-}
-
 function Leases({ place }: { readonly place: Place }): VNode {
   const { client } = useSession();
-  const after = place["leases-after"];
+  const after = place["after"];
   const live = useLive(
     async (signal) => {
       const { leases, more } = await client.leases.list({
@@ -121,11 +71,16 @@ function Leases({ place }: { readonly place: Place }): VNode {
       });
       // A lease may have ended since the list was read.
       const shown = await Promise.all(
-        leases.map(({ id }) => client.leases.show(id, { limit: 1, signal }).catch(() => [])),
+        leases.map(({ id }) =>
+          client.leases.show(id, { limit: 1, signal }).catch(noneIf("not_found")),
+        ),
       );
-      return { leases: shown.flat(), next: more ? leases.at(-1)?.id : undefined };
+      return {
+        leases: shown.flatMap((each) => each ?? []),
+        next: more ? leases.at(-1)?.id : undefined,
+      };
     },
-    every(LEASES_EVERY_MS),
+    every(EVERY_MS),
     [after],
   );
   return (
@@ -134,8 +89,8 @@ function Leases({ place }: { readonly place: Place }): VNode {
         <>
           {leases.length === 0 ? (
             <Hint>
-              There are no leases. A key with a time to live has one, and so has each claim to a
-              lock.
+              There are no {after && "further "}leases. A key with a time to live has one, and so
+              has each claim to a lock.
             </Hint>
           ) : (
             <Table
@@ -170,7 +125,7 @@ function Leases({ place }: { readonly place: Place }): VNode {
               ))}
             </Table>
           )}
-          <Pages place={place} name="leases-after" next={next} />
+          <Pages place={place} next={next} />
         </>
       )}
     </Show>
@@ -178,21 +133,18 @@ function Leases({ place }: { readonly place: Place }): VNode {
 }
 
 function Pages({
-  name,
   next,
   place,
 }: {
   readonly place: Place;
-  readonly name: string;
   readonly next: string | undefined;
 }): VNode | null {
-  if (next === undefined && place[name] === undefined) return null;
+  const { after, ...first } = place;
+  if (next === undefined && after === undefined) return null;
   return (
     <footer>
-      {place[name] !== undefined && (
-        <a href={hrefOf("leases", { ...place, [name]: undefined })}>First page</a>
-      )}
-      {next !== undefined && <a href={hrefOf("leases", { ...place, [name]: next })}>Next page</a>}
+      {after !== undefined && <a href={hrefOf("leases", first)}>First page</a>}
+      {next !== undefined && <a href={hrefOf("leases", { ...first, after: next })}>Next page</a>}
     </footer>
   );
 }

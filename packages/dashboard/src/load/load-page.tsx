@@ -1,23 +1,27 @@
 /** Who calls most, and which prefixes are the busiest and the largest. */
 import { CaucusError, type TrafficView } from "@caucus/client";
 import type { VNode } from "preact";
-import { Failure, Gauge, Hint, Lacks, Panel, Search, Show, Table } from "../parts/blocks.tsx";
+import { ReadableKeys } from "../keys/readable-keys.tsx";
+import { Failure, Gauge, Hint, Lacks, More, Panel, Search, Show, Table } from "../parts/blocks.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
-import { every, useLive } from "../parts/use-live.ts";
+import { every, useGrowing, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, number, size } from "../parts/words.ts";
 
 const TOP_EVERY_MS = 2_000;
+/** The API gives no more. */
+const ROWS_MAX = 100;
 const SORTS = ["calls", "received", "sent", "time", "errors", "watches"] as const;
 const COLUMNS = ["Share", "Calls/s#", "Received/s#", "Sent/s#", "Time/s#", "Errors/s#", "Watches#"];
 
 type View = { readonly sort: (typeof SORTS)[number]; readonly prefix: string };
 
 export function LoadPage({ query }: Route): VNode {
-  const { rights } = useSession();
+  const { has } = useSession();
   const sort = SORTS.find((each) => each === query.get("sort")) ?? "calls";
   const view = { sort, prefix: query.get("prefix") ?? "" };
+  const mayRead = useMay({ verb: "read", prefix: view.prefix });
   const choice = (
     <label>
       Sort by{" "}
@@ -31,7 +35,7 @@ export function LoadPage({ query }: Route): VNode {
       </select>
     </label>
   );
-  const mayOperate = rights.has("cluster:operate");
+  const mayOperate = has("cluster:operate");
   return (
     <div class="stack load">
       <Panel title="Traffic of the last 10 to 20 seconds" actions={mayOperate && choice}>
@@ -41,33 +45,48 @@ export function LoadPage({ query }: Route): VNode {
           <Lacks right="cluster:operate" what="Seeing the traffic" />
         )}
       </Panel>
-      <Usage {...view} />
+      {mayRead && <Usage {...view} />}
+      {mayRead === false && (
+        <Panel title="Size by prefix">
+          <ReadableKeys page="load" prefix={view.prefix} />
+        </Panel>
+      )}
     </div>
   );
 }
 
 function Top({ sort }: View): VNode {
   const { client } = useSession();
-  const live = useLive((signal) => client.top({ sort, limit: 10, signal }), every(TOP_EVERY_MS), [
-    sort,
-  ]);
+  const live = useGrowing(
+    10,
+    async (signal, wanted) => {
+      const limit = Math.min(wanted, ROWS_MAX);
+      return { ...(await client.top({ sort, limit, signal })), limit };
+    },
+    every(TOP_EVERY_MS),
+    [sort],
+  );
   const rowOf = (row: TrafficView, total: TrafficView): VNode => (
     <tr key={row.name}>
       <th scope="row" class="code">
         {visible(row.name) || "(no folder)"}
       </th>
       <Share part={row[sort]} whole={total[sort]} />
-      <td class="figure">{row.calls.toFixed(1)}</td>
-      <td class="figure">{size(row.received)}</td>
-      <td class="figure">{size(row.sent)}</td>
-      <td class="figure">{number(Math.round(row.time))} ms</td>
-      <td class="figure">{row.errors.toFixed(1)}</td>
-      <td class="figure">{number(row.watches)}</td>
+      <Figures
+        of={{
+          "Calls/s": row.calls.toFixed(1),
+          "Received/s": size(row.received),
+          "Sent/s": size(row.sent),
+          "Time/s": `${number(Math.round(row.time))} ms`,
+          "Errors/s": row.errors.toFixed(1),
+          Watches: number(row.watches),
+        }}
+      />
     </tr>
   );
   return (
     <Show live={live}>
-      {({ callers, isFiltered, missing, prefixes, total }) => (
+      {({ callers, isFiltered, limit, missing, prefixes, total }) => (
         <>
           {missing.map(({ id, reason }) => (
             <p key={id} class="notice warn">
@@ -80,6 +99,9 @@ function Top({ sort }: View): VNode {
           <Table label="Busiest prefixes" columns={["Prefix", ...COLUMNS]}>
             {prefixes.map((row) => rowOf(row, total))}
           </Table>
+          {Math.max(callers.length, prefixes.length) === limit && (
+            <Cut rows={limit} more={live.more} />
+          )}
           <Hint>
             {isFiltered && "Prefixes that you may not read are hidden. "}
             <code>caucus throttle set CALLER --rate 10</code> slows a caller down.
@@ -93,10 +115,11 @@ function Top({ sort }: View): VNode {
 function Usage({ prefix, sort }: View): VNode {
   const { client } = useSession();
   // Each sum scans the keys, so it is repeated only when the user asks, also after a failure.
-  const live = useLive(
-    (signal) =>
+  const live = useGrowing(
+    20,
+    (signal, limit) =>
       client
-        .usage(prefix, { signal, timeoutMs: 60_000 })
+        .usage(prefix, { limit: Math.min(limit, ROWS_MAX), signal, timeoutMs: 60_000 })
         .catch((thrown: unknown) => CaucusError.from(thrown)),
     () => new Promise(() => {}),
     [prefix],
@@ -113,6 +136,7 @@ function Usage({ prefix, sort }: View): VNode {
       <Search
         label="Prefix"
         value={prefix}
+        isExact
         onSearch={(text) => go("load", { sort, prefix: text })}
       />
       <Show live={live}>
@@ -140,13 +164,21 @@ function Usage({ prefix, sort }: View): VNode {
                       part={row.bytes + row.historyBytes}
                       whole={usage.total.bytes + usage.total.historyBytes}
                     />
-                    <td class="figure">{number(row.keys)}</td>
-                    <td class="figure">{size(row.bytes)}</td>
-                    <td class="figure">{number(row.versions)}</td>
-                    <td class="figure">{size(row.historyBytes)}</td>
+                    <Figures
+                      of={{
+                        Keys: number(row.keys),
+                        Size: size(row.bytes),
+                        "Old versions": number(row.versions),
+                        History: size(row.historyBytes),
+                      }}
+                    />
                   </tr>
                 ))}
               </Table>
+              {usage.prefixes.reduce((sum, row) => sum + row.keys + row.versions, 0) <
+                usage.total.keys + usage.total.versions && (
+                <Cut rows={usage.prefixes.length} more={live.more} />
+              )}
               <Hint>
                 In all, {counted(usage.total.keys, "key")} with {size(usage.total.bytes)}, and{" "}
                 {size(usage.total.historyBytes)} of history.
@@ -156,6 +188,24 @@ function Usage({ prefix, sort }: View): VNode {
         }
       </Show>
     </Panel>
+  );
+}
+
+function Cut({ more, rows }: { readonly rows: number; readonly more: () => void }): VNode {
+  const text = `Only the ${rows} largest are listed.`;
+  return rows < ROWS_MAX ? <More onClick={more}>{text}</More> : <footer>{text}</footer>;
+}
+
+/** On a narrow screen, each figure has its name beside it. */
+function Figures({ of }: { readonly of: Readonly<Record<string, string>> }): VNode {
+  return (
+    <>
+      {Object.entries(of).map(([name, text]) => (
+        <td key={name} class="figure" data-name={name}>
+          {text}
+        </td>
+      ))}
+    </>
   );
 }
 

@@ -1,24 +1,17 @@
 /** One node: its own checks, its maintenance, the instances that run on it, and its history. */
-import type { ServiceInstance, ServiceNode } from "@caucus/client";
+import type { ServiceNode } from "@caucus/client";
 import type { VNode } from "preact";
 import { Badge, Facts, Hint, Panel, Show, type Tone } from "../parts/blocks.tsx";
-import { LongList } from "../parts/long-list.tsx";
-import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, useLive, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
+import { isOwnApi } from "../services/announced.ts";
 import { Check } from "../services/check.tsx";
+import { Instances, listed } from "../services/instances.tsx";
 import { MaintenanceDialog } from "../services/maintenance.tsx";
-import { ServiceHistory, useHistory } from "../services/service-history.tsx";
-import {
-  addressText,
-  Counts,
-  InstanceBadge,
-  metaTags,
-  STATUSES,
-  Tags,
-} from "../services/status.tsx";
+import { ServiceHistory } from "../services/service-history.tsx";
+import { Counts, type Listed, metaTags } from "../services/status.tsx";
 
 const EVERY_MS = 5_000;
 
@@ -43,10 +36,15 @@ export function NodeView({ node, onChange }: NodeViewProps): VNode {
   const { client } = useSession();
   const { address, checks, maintenance, meta, name } = node;
   const mayRegister = useMay({ verb: "register", prefix: "" });
-  const live = useLive((signal) => client.services.instancesOn(name, { signal }), every(EVERY_MS), [
-    name,
-  ]);
-  const history = useHistory({ node: name }, JSON.stringify(node));
+  const live = useLive(
+    async (signal) => {
+      const on = (hidden: boolean) => client.services.instancesOn(name, { hidden, signal });
+      return listed(await on(false), node.state === "down" ? await on(true) : []);
+    },
+    every(EVERY_MS),
+    [name, node.state, node.hidden],
+  );
+  const services = live.value?.filter((each) => !isOwnApi(each));
   const refresh = (): void => {
     onChange();
     live.refresh();
@@ -59,7 +57,11 @@ export function NodeView({ node, onChange }: NodeViewProps): VNode {
             Node <span class="code">{visible(name)}</span>
           </>
         }
-        actions={mayRegister && <Maintenance node={node} onChange={refresh} />}
+        actions={
+          mayRegister &&
+          services && <Maintenance node={node} services={services} onChange={refresh} />
+        }
+        isWanted={services !== undefined}
       >
         <Facts
           of={{
@@ -70,58 +72,54 @@ export function NodeView({ node, onChange }: NodeViewProps): VNode {
           }}
         />
         {checks.map((check) => (
-          <Check key={check.id} check={check} node={name} events={history.value ?? []} />
+          <Check key={check.id} check={check} node={name} />
         ))}
       </Panel>
-      <Panel title="What runs on it" actions={<Counts of={node} />}>
-        <Show live={live}>{(instances) => <Instances instances={instances} />}</Show>
+      <Panel title="What runs on it" actions={services && <Counts of={countsOf(services)} />}>
+        <Show live={live}>
+          {(all) => (
+            <>
+              {services?.length === 0 && (
+                <Hint>No service that you may discover is registered on this node.</Hint>
+              )}
+              <Instances
+                instances={[...(services ?? []), ...all.filter(isOwnApi)]}
+                beside="service"
+              />
+            </>
+          )}
+        </Show>
       </Panel>
-      <ServiceHistory title="History" live={history} />
+      <ServiceHistory title="History" of={{ node: name }} news={JSON.stringify(node)} />
     </div>
   );
 }
 
-function Instances({ instances }: { readonly instances: readonly ServiceInstance[] }): VNode {
-  if (instances.length === 0) return <Hint>No service is registered on this node.</Hint>;
-  const sorted = STATUSES.flatMap((status) => instances.filter((each) => each.status === status));
-  return (
-    <div class="short">
-      <LongList label="Instances" items={sorted} keyOf={({ id }) => id}>
-        {(each) => (
-          <a
-            class="row instance"
-            href={hrefOf("services", {
-              service: each.service,
-              instance: `${each.node}/${each.id}`,
-            })}
-          >
-            <span class="name">{visible(each.service)}</span>
-            <span class="faint">{visible(each.id)}</span>
-            <span class="code faint">{visible(addressText(each))}</span>
-            <Tags tags={each.tags} />
-            <InstanceBadge instance={each} />
-          </a>
-        )}
-      </LongList>
-    </div>
-  );
+function countsOf(instances: readonly Listed[]): Parameters<typeof Counts>[0]["of"] {
+  const counts = { passing: 0, warning: 0, critical: 0, hidden: 0 };
+  for (const { isHidden, status } of instances) counts[isHidden ? "hidden" : status]++;
+  return { ...counts, hidden: counts.hidden || undefined };
 }
 
-function Maintenance({ node, onChange }: NodeViewProps): VNode {
+function Maintenance({
+  node,
+  onChange,
+  services,
+}: NodeViewProps & { readonly services: readonly Listed[] }): VNode {
   const { client } = useSession();
-  const { critical, maintenance, name, passing, warning } = node;
+  const { maintenance, name } = node;
   const set = (reason: string | undefined): Promise<void> =>
     client.services.setNodeMaintenance(name, reason).then(onChange);
   return (
     <MaintenanceDialog
-      of="node"
+      of={`the node ${name}`}
       isOn={maintenance !== undefined}
-      isGrave={passing + warning > 0}
+      isGrave={services.some(({ status }) => status !== "critical")}
       set={set}
       beginning={
         <>
           Every instance on <code>{visible(name)}</code> counts as critical until the maintenance
-          ends. It has {counted(passing + warning + critical, "instance")}.
+          ends. It has {counted(services.length, "instance")}.
         </>
       }
       ending={

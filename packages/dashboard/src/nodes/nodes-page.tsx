@@ -1,14 +1,14 @@
 /** The nodes of the registry, beside the one that is chosen. */
 import type { ServiceNode } from "@caucus/client";
 import type { VNode } from "preact";
-import { Badge, Hint, Panel, Search, Show } from "../parts/blocks.tsx";
+import { Badge, Hint, Name, Panel, Search, Show } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
-import { hasText } from "../services/search.ts";
+import { isNodeFound } from "../services/search.ts";
 import { Counts } from "../services/status.tsx";
 import { NodeBadge, NodeView } from "./node-view.tsx";
 
@@ -19,9 +19,7 @@ export function NodesPage({ query }: Route): VNode {
   const { client } = useSession();
   const [find, chosen] = [query.get("find") ?? "", query.get("node")?.toLowerCase()];
   const live = useLive((signal) => client.services.nodes({ signal }), every(EVERY_MS), []);
-  const shown = (live.value ?? [])
-    .filter((each) => hasText(textsOf(each), find))
-    .sort((a, b) => Number(needsAttention(b)) - Number(needsAttention(a)));
+  const shown = (live.value ?? []).filter((each) => isNodeFound(each, find));
   const node = live.value?.find(({ name }) => name === chosen);
   return (
     <div class="split">
@@ -35,31 +33,7 @@ export function NodesPage({ query }: Route): VNode {
           {(all) => {
             if (all.length === 0) return <Hint>No node runs a service that you may discover.</Hint>;
             if (shown.length === 0) return <Hint>No node has such a name, address or meta.</Hint>;
-            return (
-              <>
-                <LongList label="Nodes" items={shown} keyOf={({ name }) => name}>
-                  {(each) => (
-                    <a
-                      class="row"
-                      href={hrefOf("nodes", { find, node: each.name })}
-                      aria-current={each === node ? "true" : undefined}
-                    >
-                      <span class="name">{visible(each.name)}</span>
-                      {each.state !== "down" && each.maintenance === undefined && (
-                        <Counts of={each} />
-                      )}
-                      {each.state !== "down" && hasCriticalCheck(each) && (
-                        <Badge tone="bad">check fails</Badge>
-                      )}
-                      {(each.state !== "up" || each.maintenance !== undefined) && (
-                        <NodeBadge node={each} />
-                      )}
-                    </a>
-                  )}
-                </LongList>
-                <footer>{counted(shown.length, "node")}</footer>
-              </>
-            );
+            return <Nodes nodes={shown} find={find} chosen={chosen} />;
           }}
         </Show>
       </Panel>
@@ -76,15 +50,47 @@ export function NodesPage({ query }: Route): VNode {
   );
 }
 
-function textsOf({ address, meta, name }: ServiceNode): readonly string[] {
-  return [name, address, ...Object.entries(meta).map((pair) => pair.join("="))];
+interface NodesProps {
+  readonly nodes: readonly ServiceNode[];
+  readonly find: string;
+  readonly chosen?: string | undefined;
+}
+
+/** A row counts only the instances in trouble, since those that pass include the node's own API. */
+export function Nodes({ chosen, find, nodes }: NodesProps): VNode {
+  const sorted = [...nodes].sort((a, b) => troubleOf(b) - troubleOf(a));
+  return (
+    <>
+      <LongList label="Nodes" items={sorted} keyOf={({ name }) => name} chosen={chosen}>
+        {(each) => (
+          <a
+            class="row"
+            href={hrefOf("nodes", { find, node: each.name })}
+            aria-current={each.name === chosen ? "true" : undefined}
+          >
+            <Name text={each.name} />
+            {each.state !== "down" &&
+              each.maintenance === undefined &&
+              (hasCriticalCheck(each) ? (
+                <Badge tone="bad">check fails</Badge>
+              ) : (
+                <Counts of={{ ...each, passing: 0 }} />
+              ))}
+            <NodeBadge node={each} />
+          </a>
+        )}
+      </LongList>
+      <footer>{counted(nodes.length, "node")}</footer>
+    </>
+  );
 }
 
 function hasCriticalCheck({ checks }: ServiceNode): boolean {
   return checks.some(({ status }) => status === "critical");
 }
 
-function needsAttention(node: ServiceNode): boolean {
-  const { critical, maintenance, state } = node;
-  return critical > 0 || state === "down" || maintenance !== undefined || hasCriticalCheck(node);
+function troubleOf(node: ServiceNode): number {
+  const { critical, maintenance, state, warning } = node;
+  const isOut = state === "down" || maintenance !== undefined || hasCriticalCheck(node);
+  return critical > 0 || isOut ? 2 : Number(warning > 0);
 }

@@ -1,8 +1,8 @@
 import type { Client } from "@caucus/client";
 import type { VNode } from "preact";
 import { Facts, Show } from "../parts/blocks.tsx";
-import { Confirm } from "../parts/confirm.tsx";
-import { useSession } from "../parts/session.ts";
+import { Confirm, type Plan } from "../parts/confirm.tsx";
+import { PATIENTLY, useSession } from "../parts/session.ts";
 import { every, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { duration, moment, sentence, size } from "../parts/words.ts";
@@ -12,12 +12,28 @@ const EVERY_MS = 10_000;
 const LINK_MS = 60_000;
 
 export function Backups(): VNode {
-  const { client, rights } = useSession();
+  const { client, has } = useSession();
   const live = useLive(
-    async (signal) => rights.has("cluster:view") && (await client.backupStatus({ signal })),
+    async (signal) => has("cluster:view") && (await client.backupStatus({ signal })),
     every(EVERY_MS),
     [],
   );
+  const plan = (): Plan => ({
+    question: "Download a backup?",
+    body: (
+      <>
+        <p>
+          The file has every key, service and permission as of now, and is not encrypted. The
+          cluster goes on meanwhile, and survives as many failures as before.
+        </p>
+        <p>
+          This page collects all of it before the browser saves it. For gigabytes, use{" "}
+          <code>caucus backup FILE</code>.
+        </p>
+      </>
+    ),
+    act: () => download(client).then(live.refresh),
+  });
   const when = (atMs: number): string => (atMs === 0 ? "never" : moment(atMs));
   return (
     <>
@@ -45,20 +61,7 @@ export function Backups(): VNode {
         }
       </Show>
       <div class="actions start">
-        <Confirm
-          label="Download a backup"
-          question="Download a backup?"
-          act={() => download(client).then(live.refresh)}
-        >
-          <p>
-            The file has every key, service and permission as of now, and is not encrypted. The
-            cluster goes on meanwhile, and survives as many failures as before.
-          </p>
-          <p>
-            This page collects all of it before the browser saves it. For gigabytes, use{" "}
-            <code>caucus backup FILE</code>.
-          </p>
-        </Confirm>
+        <Confirm label="Download a backup" plan={plan} />
       </div>
     </>
   );
@@ -67,7 +70,7 @@ export function Backups(): VNode {
 /** A plain link could not carry the token, and would save half a backup as if it were whole. */
 async function download(client: Client): Promise<void> {
   const parts: Blob[] = [];
-  for await (const bytes of client.backup({ timeoutMs: 10_000 }))
+  for await (const bytes of client.backup(PATIENTLY))
     parts.push(new Blob([bytes as Uint8Array<ArrayBuffer>]));
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob(parts));

@@ -1,6 +1,8 @@
 /** The pieces of which all pages are made. */
-import type { CaucusError } from "@caucus/client";
+import { CaucusError } from "@caucus/client";
 import type { ComponentChildren, VNode } from "preact";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { markedText } from "./marks.ts";
 import type { Live } from "./use-live.ts";
 import { visible } from "./visible.tsx";
 import { sentence } from "./words.ts";
@@ -19,11 +21,18 @@ export function Badge({ children, tone }: Parent & { readonly tone: Tone }): VNo
 interface PanelProps extends Parent {
   readonly title: ComponentChildren;
   readonly actions?: ComponentChildren;
+  /** For what the user has chosen, once that is loaded: if it is far down, the window scrolls to it. */
+  readonly isWanted?: boolean;
 }
 
-export function Panel({ actions, children, title }: PanelProps): VNode {
+export function Panel({ actions, children, isWanted, title }: PanelProps): VNode {
+  const panel = useRef<HTMLElement>(null);
+  useEffect(() => {
+    if (isWanted && Number(panel.current?.getBoundingClientRect().top) > innerHeight / 2)
+      panel.current?.scrollIntoView({ block: "nearest" });
+  }, [isWanted]);
   return (
-    <section class="panel">
+    <section ref={panel} class="panel">
       <header>
         <h2>{title}</h2>
         {actions && <div class="actions">{actions}</div>}
@@ -35,6 +44,39 @@ export function Panel({ actions, children, title }: PanelProps): VNode {
 
 export function Hint({ children }: Parent): VNode {
   return <p class="hint">{children}</p>;
+}
+
+/** Ends a list that is cut. */
+export function More({ children, onClick }: Parent & { readonly onClick: () => void }): VNode {
+  return (
+    <footer>
+      {children}
+      <button type="button" onClick={onClick}>
+        Show more
+      </button>
+    </footer>
+  );
+}
+
+/** So many characters at the end of a long name stay in sight. */
+const TAIL_CHARACTERS = 12;
+
+/** The name in a row. A long one loses its middle, because such names often differ only at the end. */
+export function Name({
+  isCode,
+  text,
+}: {
+  readonly text: string;
+  readonly isCode?: boolean;
+}): VNode {
+  const all = [...text];
+  const at = all.length > 3 * TAIL_CHARACTERS ? all.length - TAIL_CHARACTERS : all.length;
+  return (
+    <span class={isCode ? "name code" : "name"} title={markedText(text)}>
+      <span>{visible(all.slice(0, at).join(""))}</span>
+      {at < all.length && <span>{visible(all.slice(at).join(""))}</span>}
+    </span>
+  );
 }
 
 /** A bar that is filled to `share`, from 0 to 1, with its words beside it. */
@@ -66,10 +108,12 @@ export function Lacks({ right, what }: { readonly right: string; readonly what: 
   );
 }
 
-function causeOf({ code, message }: CaucusError): string {
-  return code === "no_leader"
-    ? "The cluster has no leader; the page Cluster says why."
-    : sentence(message);
+export function causeOf({ cause, code, message }: CaucusError): string {
+  if (code === "no_leader") return "The cluster has no leader; the page Cluster says why.";
+  // The client wraps the failure of its only attempt, and a change of one key is sent as a transaction.
+  const told =
+    cause instanceof CaucusError && message.endsWith(cause.message) ? cause.message : message;
+  return sentence(told.replace(/^(success|conditions)\.0\./, "the "));
 }
 
 function adviceOf({ code, outcome }: CaucusError): string {
@@ -151,23 +195,28 @@ export function Facts({ of }: { readonly of: Readonly<Record<string, ComponentCh
 interface SearchProps {
   readonly label: string;
   readonly value: string;
+  /** Keeps the blanks at its ends, which may belong to a key. */
+  readonly isExact?: boolean;
   readonly onSearch: (text: string) => void;
 }
 
-export function Search({ label, onSearch, value }: SearchProps): VNode {
+export function Search({ isExact, label, onSearch, value }: SearchProps): VNode {
+  const field = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    (field.current as HTMLInputElement).value = value;
+  }, [value]);
   return (
     <form
       class="search"
       onSubmit={(event) => {
         event.preventDefault();
-        onSearch(String(new FormData(event.currentTarget).get("text")));
+        const text = field.current?.value ?? "";
+        onSearch(isExact ? text : text.replace(/^[\s\p{Cf}]+|[\s\p{Cf}]+$/gu, ""));
       }}
     >
       <input
-        key={value}
-        name="text"
+        ref={field}
         type="search"
-        defaultValue={value}
         aria-label={label}
         placeholder={label}
         autocomplete="off"

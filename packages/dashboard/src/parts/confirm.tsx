@@ -1,8 +1,9 @@
 /** A change that says first what it will do. */
 import { CaucusError } from "@caucus/client";
-import type { ComponentChildren, VNode } from "preact";
-import { useEffect, useId, useRef, useState } from "preact/hooks";
-import { Failure } from "./blocks.tsx";
+import { type ComponentChildren, createContext, type VNode } from "preact";
+import { useCallback, useContext, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { causeOf, Failure } from "./blocks.tsx";
+import { visible } from "./visible.tsx";
 
 export interface Action {
   readonly isBusy: boolean;
@@ -24,55 +25,112 @@ export function useAction(): Action {
   return { isBusy, error, run };
 }
 
+/** What a dialog says and does. It is fixed when the dialog opens, whatever happens to the page behind it. */
+export interface Plan {
+  /** Names the subject, since an outcome that comes late is shown only with this. */
+  readonly question: string;
+  readonly body: ComponentChildren;
+  /** Why it can't be done; the dialog then only says so. */
+  readonly obstacle?: string | undefined;
+  /** Is given the fields of the body. */
+  readonly act: (fields: FormData) => Promise<unknown>;
+}
+
 interface ConfirmProps {
   /** Of both buttons. */
   readonly label: string;
-  readonly question: string;
   readonly isGrave?: boolean;
-  /** Why it can't be done; the dialog then only says so. */
-  readonly obstacle?: string | undefined;
-  readonly onOpen?: () => void;
-  /** Is given the fields among the children. */
-  readonly act: (fields: FormData) => Promise<unknown>;
-  readonly children: ComponentChildren;
+  readonly plan: () => Plan | Promise<Plan>;
 }
 
-export function Confirm(props: ConfirmProps): VNode {
-  const [isOpen, setOpen] = useState(false);
-  const open = (): void => {
-    props.onOpen?.();
-    setOpen(true);
+type Asked = Plan & Omit<ConfirmProps, "plan">;
+
+const ASK = createContext<(asked: Asked) => void>(() => {});
+
+export function Confirm({ isGrave = false, label, plan }: ConfirmProps): VNode {
+  const ask = useContext(ASK);
+  const { isBusy, run } = useAction();
+  const open = async (): Promise<void> => {
+    try {
+      ask({ ...(await plan()), isGrave, label });
+    } catch (thrown) {
+      const obstacle = causeOf(CaucusError.from(thrown));
+      ask({ question: `${label}: not possible now`, body: null, obstacle, act: open, label });
+    }
   };
   return (
-    <>
-      <button type="button" class={props.isGrave ? "grave" : undefined} onClick={open}>
-        {props.label}…
-      </button>
-      {isOpen && <Dialog {...props} close={() => setOpen(false)} />}
-    </>
+    <button
+      type="button"
+      class={isGrave ? "grave" : undefined}
+      aria-busy={isBusy}
+      onClick={() => isBusy || run(open)}
+    >
+      {label}…
+    </button>
   );
 }
 
-function Dialog(props: ConfirmProps & { readonly close: () => void }): VNode {
-  const { act, children, close, isGrave, label, obstacle, question } = props;
+/** Holds the dialogs of all that is within it, so that they outlast their buttons and their pages. */
+export function Dialogs({ children }: { readonly children: ComponentChildren }): VNode {
+  const [all, setAll] = useState<readonly Asked[]>([]);
+  const ask = useCallback((asked: Asked) => setAll((others) => [...others, asked]), []);
+  return (
+    <ASK.Provider value={ask}>
+      {all.map((asked) => (
+        <Dialog
+          key={asked}
+          asked={asked}
+          drop={() => setAll((others) => others.filter((each) => each !== asked))}
+        />
+      ))}
+      {children}
+    </ASK.Provider>
+  );
+}
+
+const SENT = "The request was sent, and can't be withdrawn. It is not sent again.";
+
+function Dialog({ asked, drop }: { readonly asked: Asked; readonly drop: () => void }): VNode {
+  const { act, body, isGrave, label, obstacle, question } = asked;
   const dialog = useRef<HTMLDialogElement>(null);
   const [id, { error, isBusy, run }] = [useId(), useAction()];
-  useEffect(() => dialog.current?.showModal(), []);
+  const [isLeft, setLeft] = useState(false);
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  if (isLeft) {
+    return (
+      <div class={`notice late ${isBusy ? "warn" : error ? "bad" : "good"}`} role="status">
+        <strong>{visible(question)}</strong>
+        {error && !isBusy ? <Failure error={error} /> : <p>{isBusy ? SENT : "This was done."}</p>}
+        {!isBusy && (
+          <button type="button" onClick={drop}>
+            Dismiss
+          </button>
+        )}
+      </div>
+    );
+  }
   return (
-    <dialog ref={dialog} onClose={close} aria-labelledby={id}>
+    <dialog
+      ref={dialog}
+      class="question"
+      onClose={({ currentTarget }) =>
+        isBusy && !currentTarget.returnValue ? setLeft(true) : drop()
+      }
+      aria-labelledby={id}
+    >
       <form
         onSubmit={async (event) => {
           event.preventDefault();
           const fields = new FormData(event.currentTarget);
-          if (await run(() => act(fields))) dialog.current?.close();
+          if (await run(() => act(fields))) dialog.current?.close("done");
         }}
       >
-        <h2 id={id}>{question}</h2>
-        {obstacle === undefined ? children : <p class="notice warn">{obstacle}</p>}
-        {error && <Failure error={error} />}
+        <h2 id={id}>{visible(question)}</h2>
+        {obstacle === undefined ? body : <p class="notice warn">{visible(obstacle)}</p>}
+        {isBusy ? <p class="faint">{SENT}</p> : error && <Failure error={error} />}
         <div class="actions">
           <button type="button" onClick={() => dialog.current?.close()}>
-            Cancel
+            {isBusy ? "Close" : "Cancel"}
           </button>
           <button
             type="submit"

@@ -17,17 +17,26 @@ interface LongListProps<Item> {
   /** Its rows have no links by which the keyboard could scroll it. */
   readonly isPlain?: boolean;
   readonly keyOf: (item: Item) => string;
+  /** The key of the row that is open. The list scrolls to it once. */
+  readonly chosen?: string | undefined;
   readonly onScroll?: (firstInSight: number) => void;
   readonly children: (item: Item) => ComponentChildren;
 }
 
 export function LongList<Item>(props: LongListProps<Item>): VNode {
-  const { children, isPlain, isWhole = true, items, keyOf, label, onScroll } = props;
+  const { children, chosen, isPlain, isWhole = true, items, keyOf, label, onScroll } = props;
   const [top, setTop] = useState(0);
   useEffect(() => onScroll?.(top), [top]);
   const first = Math.max(0, Math.min(top, items.length) - SPARE_ROWS);
   const shown = items.slice(first, top + Math.ceil(screen.height / ROW_PX) + SPARE_ROWS);
   const list = useRef<HTMLUListElement>(null);
+  const chosenAt = chosen === undefined ? -1 : items.findIndex((item) => keyOf(item) === chosen);
+  useEffect(() => {
+    const box = list.current?.parentElement as HTMLElement;
+    const belowPx = chosenAt * ROW_PX - box.scrollTop;
+    if (chosenAt >= 0 && (belowPx <= -ROW_PX || belowPx >= box.clientHeight))
+      box.scrollTop += belowPx - box.clientHeight / 2;
+  }, [chosen, chosenAt >= 0]);
   const links = (): HTMLAnchorElement[] => [...(list.current?.querySelectorAll("a") ?? [])];
   // The list is one stop of the Tab key, and the arrows move within it.
   const leaveOneStop = (): void => {

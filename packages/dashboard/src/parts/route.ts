@@ -17,6 +17,11 @@ export function hrefOf(page: string, parameters: Parameters = {}): string {
   return query === "" ? `#/${page}` : `#/${page}?${query}`;
 }
 
+/** The parameters that show a key within its folder. */
+export function placeOf(key: string): Parameters {
+  return { prefix: key.slice(0, key.lastIndexOf("/") + 1), key };
+}
+
 /** This view, on the dashboard of another node. */
 export function hrefAt(apiAddress: string | undefined): string {
   return `${location.protocol}//${apiAddress}/ui/${location.hash}`;

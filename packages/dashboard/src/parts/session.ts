@@ -1,23 +1,25 @@
 /** Who uses the page, and what they may do. The token lives only in this object, in memory. */
-import { type Client, createClient } from "@caucus/client";
+import { type Client, createClient, type Identity } from "@caucus/client";
 import { type Context, createContext } from "preact";
 import { useContext } from "preact/hooks";
 
-const RIGHTS = [
-  "gossip:read",
-  "cluster:view",
-  "cluster:operate",
-  "leases:manage",
-  "backup",
-] as const;
+export type Right = NonNullable<Identity["rights"]>[number];
 
-export type Right = (typeof RIGHTS)[number];
+/**
+ * The client pauses for this long before it tries again, so a call whose timeout is no longer is sent only
+ * once. Views repeat their reads themselves, and only the user repeats a change.
+ */
+export const PATIENTLY = { timeoutMs: 10_000 } as const;
 
-export interface Session {
-  readonly client: Client;
+export interface Access {
   /** Undefined without a token. */
   readonly user: string | undefined;
-  readonly rights: ReadonlySet<Right>;
+  readonly has: (right: Right) => boolean;
+  readonly readable: NonNullable<Identity["readable"]>;
+}
+
+export interface Session extends Access {
+  readonly client: Client;
   /** Called when the cluster no longer takes the token. */
   readonly end: (why: string) => void;
 }
@@ -28,25 +30,15 @@ export function useSession(): Session {
   return useContext(SESSION) as Session;
 }
 
-/** Rejects with CaucusError if the token is refused. */
-export async function openSession(
-  token: string | undefined,
-  end: Session["end"],
-): Promise<Session> {
-  // Only one node can be asked, so trying again many times is of no use.
-  const client = createClient({
+export function connect(token?: string): Client {
+  return createClient({
     endpoints: [location.origin],
     token,
-    retryPauseMs: 500,
+    retryPauseMs: PATIENTLY.timeoutMs,
     timeoutMs: 3_000,
   });
-  if (token === undefined) return { client, user: undefined, rights: new Set(RIGHTS), end };
-  const { user } = await client.auth.whoami();
-  const answers = await Promise.all(RIGHTS.map((right) => client.auth.can({ right })));
-  return {
-    client,
-    user,
-    rights: new Set(RIGHTS.filter((_, at) => answers[at]?.allowed)),
-    end,
-  };
+}
+
+export function accessOf({ readable = [], rights = [], user }: Partial<Identity>): Access {
+  return { user, has: (right) => user === undefined || rights.includes(right), readable };
 }

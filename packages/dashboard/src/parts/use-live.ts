@@ -1,11 +1,13 @@
 /** Keeps something that a node tells up to date. Through failures, the last answer stays. */
-import { CaucusError, type Client, type KeySelection } from "@caucus/client";
+import { CaucusError, type Client, type ErrorCode, type KeySelection } from "@caucus/client";
 import { useEffect, useState } from "preact/hooks";
 import { useSession } from "./session.ts";
 
 const RETRY_MS = 2_000;
 /** However busy the keys are, a view reads them again only this often. */
 const CHANGES_EVERY_MS = 500;
+
+export const WITHOUT_QUORUM: readonly ErrorCode[] = ["no_leader", "timeout", "unavailable"];
 
 export interface Live<Value> {
   readonly value: Value | undefined;
@@ -32,14 +34,24 @@ export function every(ms: number): Trigger<unknown> {
   return (signal) => pause(ms, signal);
 }
 
-/** Only the first change is waited for, so a busy cluster does not send the page all its values. */
+/**
+ * Only the first change is waited for, so a busy cluster does not send the page all its values. If the
+ * watch fails, as behind a proxy without WebSockets, the view is read again after a pause.
+ */
 export function onChange(
   client: Client,
   keys: KeySelection,
 ): Trigger<{ readonly revision: number }> {
   return async (signal, { revision }) => {
     await pause(CHANGES_EVERY_MS, signal);
-    for await (const _ of client.watch(keys, { from: revision + 1, signal })) return;
+    const broken = new AbortController();
+    const options = {
+      from: revision + 1,
+      signal: AbortSignal.any([signal, broken.signal]),
+      onInterrupted: () => broken.abort(),
+    };
+    for await (const _ of client.watch(keys, options)) return;
+    await pause(RETRY_MS, signal);
   };
 }
 
@@ -85,11 +97,38 @@ export function useLive<Value>(
   return { value: shown?.value, error: shown?.error, refresh: () => setRound((last) => last + 1) };
 }
 
+export interface Growing<Value> extends Live<Value> {
+  readonly more: () => void;
+}
+
+/** Like {@link useLive} for a list that is cut at `limit` rows, until the user asks for more. */
+export function useGrowing<Value>(
+  firstLimit: number,
+  load: (signal: AbortSignal, limit: number) => Promise<Value>,
+  trigger: Trigger<Value>,
+  inputs: readonly unknown[],
+): Growing<Value> {
+  const [limit, setLimit] = useState(firstLimit);
+  const live = useLive((signal) => load(signal, limit), trigger, inputs);
+  const more = (): void => {
+    setLimit(5 * limit);
+    live.refresh();
+  };
+  return { ...live, more };
+}
+
+/** For `catch`: these refusals are an answer, which is undefined. */
+export function noneIf(...codes: readonly ErrorCode[]): (thrown: unknown) => undefined {
+  return (thrown) => {
+    if (!codes.includes(CaucusError.from(thrown).code)) throw thrown;
+  };
+}
+
 /** Whether the user may do something; undefined until that is known. */
 export function useMay(question: Parameters<Client["auth"]["can"]>[0]): boolean | undefined {
   const { client, user } = useSession();
   const ask = async (signal: AbortSignal): Promise<boolean> =>
     user === undefined || (await client.auth.can(question, { signal })).allowed;
-  const { value } = useLive(ask, every(30_000), [question]);
+  const { value } = useLive(ask, every(10_000), [question]);
   return user === undefined || value;
 }

@@ -42,7 +42,7 @@ export function exactMoment(atMs: number): string {
   return `${wall.replace("T", " ")} ${offsetMinutes < 0 ? "-" : "+"}${zone}`;
 }
 
-/** The API's sentences begin in lower case, and have no full stop. */
+/** The API's sentences begin in lower case, and have no full stop. A name such as `user:ann` keeps its case. */
 export function sentence(text: string): string {
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}${/[.?]$/.test(text) ? "" : "."}`;
+  return `${text.replace(/^[a-z](?!\S*[:./_]\S)/, (first) => first.toUpperCase())}${/[.?]$/.test(text) ? "" : "."}`;
 }

@@ -1,5 +1,4 @@
 /** One instance: its checks with their output, and its maintenance. */
-import type { ServiceEvent, ServiceInstance } from "@caucus/client";
 import type { VNode } from "preact";
 import { Facts, Hint, Panel } from "../parts/blocks.tsx";
 import { hrefOf } from "../parts/route.ts";
@@ -9,14 +8,12 @@ import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
 import { Check } from "./check.tsx";
 import { MaintenanceDialog } from "./maintenance.tsx";
-import { addressText, InstanceBadge, metaTags, Tags } from "./status.tsx";
+import { addressText, InstanceBadge, type Listed, metaTags, Tags } from "./status.tsx";
 
 interface InstanceViewProps {
-  readonly instance: ServiceInstance;
+  readonly instance: Listed;
   /** How many other instances of the service get traffic. */
   readonly others: number;
-  /** The latest of the service, newest first. */
-  readonly events: readonly ServiceEvent[];
   readonly onChange: () => void;
 }
 
@@ -54,13 +51,20 @@ export function InstanceView(props: InstanceViewProps): VNode {
         </>
       }
       actions={mayRegister && <Maintenance {...props} />}
+      isWanted
     >
+      {props.instance.isHidden && (
+        <p class="notice warn">
+          Its node has been down for so long that clients are no longer told of it. It comes back
+          with the node.
+        </p>
+      )}
       <Facts of={facts} />
       {checks.length === 0 && (
         <Hint>It has no checks, so it passes for as long as its node is up.</Hint>
       )}
       {checks.map((check) => (
-        <Check key={check.id} check={check} node={node} instance={id} events={props.events} />
+        <Check key={check.id} check={check} node={node} instance={props.instance} />
       ))}
     </Panel>
   );
@@ -78,7 +82,7 @@ function Maintenance({ instance, onChange, others }: InstanceViewProps): VNode {
   );
   return (
     <MaintenanceDialog
-      of="instance"
+      of={`the instance ${id} on ${node}`}
       isOn={maintenance !== undefined}
       isGrave={others === 0}
       set={set}

@@ -1,8 +1,9 @@
 import type { ComponentChildren, VNode } from "preact";
-import { Confirm } from "../parts/confirm.tsx";
+import { Confirm, type Plan } from "../parts/confirm.tsx";
 
 interface MaintenanceProps {
-  readonly of: "node" | "instance";
+  /** Names the node or the instance. */
+  readonly of: string;
   readonly isOn: boolean;
   readonly isGrave: boolean;
   /** An undefined reason ends the maintenance. */
@@ -20,28 +21,27 @@ export function MaintenanceDialog({
   of,
   set,
 }: MaintenanceProps): VNode {
+  const end = (): Plan => ({
+    question: `End the maintenance of ${of}?`,
+    body: <p>{ending}</p>,
+    act: () => set(undefined),
+  });
+  const begin = (): Plan => ({
+    question: `Take ${of} out of traffic?`,
+    body: (
+      <>
+        <p>{beginning}</p>
+        <label>
+          Reason
+          <input name="reason" maxLength={250} required pattern=".*\S.*" title="More than blanks" />
+        </label>
+      </>
+    ),
+    act: (fields) => set(String(fields.get("reason")).trim()),
+  });
   return isOn ? (
-    <Confirm
-      key="end"
-      label="End maintenance"
-      question="End the maintenance?"
-      act={() => set(undefined)}
-    >
-      <p>{ending}</p>
-    </Confirm>
+    <Confirm label="End maintenance" plan={end} />
   ) : (
-    <Confirm
-      key="begin"
-      label="Begin maintenance"
-      question={`Take this ${of} out of traffic?`}
-      isGrave={isGrave}
-      act={(fields) => set(String(fields.get("reason")))}
-    >
-      <p>{beginning}</p>
-      <label>
-        Reason
-        <input name="reason" maxLength={250} required />
-      </label>
-    </Confirm>
+    <Confirm label="Begin maintenance" isGrave={isGrave} plan={begin} />
   );
 }

@@ -1,102 +1,69 @@
 /** The services, beside the instances and the history of the one that is chosen. */
-import type { Client, ServiceInstance, ServiceSummary } from "@caucus/client";
+import type { ServiceSummary } from "@caucus/client";
 import type { VNode } from "preact";
 import { useMemo, useRef } from "preact/hooks";
-import { Hint, Panel, Search, Show } from "../parts/blocks.tsx";
+import { Hint, Name, Panel, Search, Show } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, type Live, pause, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, number } from "../parts/words.ts";
-import { ANNOUNCED_ID, DEFAULT_SERVICE } from "./announced.ts";
+import { DEFAULT_SERVICE } from "./announced.ts";
 import { InstanceView } from "./instance-view.tsx";
-import { hasText, matching, withAllTags } from "./search.ts";
-import { ServiceHistory, useHistory } from "./service-history.tsx";
-import { addressText, Counts, InstanceBadge, STATUSES, Tags } from "./status.tsx";
+import { Instances, pathOf, readService, type WholeService } from "./instances.tsx";
+import { hasText, matching } from "./search.ts";
+import { ServiceHistory } from "./service-history.tsx";
+import { Counts } from "./status.tsx";
 
 const EVERY_MS = 2_000;
-/** Instances are read when the index of their service rises. Only being cut off does not show in that. */
-const INSTANCES_EVERY_MS = 30_000;
-
-function useServices(find: string): Live<readonly ServiceSummary[]> {
-  const { client } = useSession();
-  return useLive<readonly ServiceSummary[]>(
-    async (signal, before) => {
-      const listed = await client.services.list({ signal });
-      return find === "" ? listed : await withAllTags(client, listed, before, signal);
-    },
-    every(EVERY_MS),
-    [find === ""],
-  );
-}
 
 export function ServicesPage({ query }: Route): VNode {
-  const find = query.get("find") ?? "";
-  const live = useServices(find);
-  const shown = (live.value ?? [])
-    .filter(({ name, tags }) => hasText([name, ...tags], find))
-    .sort((a, b) => Number(b.critical > 0) - Number(a.critical > 0));
-  // A service that was found by a tag opens with the instances that have it.
-  const matchIn = (name: string): string => (hasText([name], find) ? "" : find);
-  const service = query.get("service") ?? (find === "" ? undefined : shown[0]?.name);
-  const match = query.has("service") ? (query.get("match") ?? "") : matchIn(service ?? "");
-  const isChosen = ({ name }: ServiceSummary): boolean =>
-    name.toLowerCase() === service?.toLowerCase();
-  const { index } = live.value?.find(isChosen) ?? {};
+  const { client } = useSession();
+  const [find, service] = [query.get("find") ?? "", query.get("service") ?? undefined];
+  const live = useLive(
+    (signal) => client.services.list({ search: find || undefined, signal }),
+    every(EVERY_MS),
+    [find],
+  );
+  const chosen = live.value?.find(({ name }) => name === service?.toLowerCase());
   return (
     <div class="split">
       <Panel title="Services">
         <Search
-          label="Name or tag"
+          label="Service, instance, node, address or tag"
           value={find}
           onSearch={(text) => go("services", text === "" ? { service } : { find: text })}
         />
         <Show live={live}>
-          {(all) => {
-            if (all.length === 0)
-              return (
-                <Hint>
-                  There is no service that you may discover. Whoever may register adds one with{" "}
-                  <code>caucus service register web --port 8080</code>.
-                </Hint>
-              );
-            if (shown.length === 0) return <Hint>No service has such a name or tag.</Hint>;
+          {(services) => {
+            if (services.length > 0)
+              return <Services services={services} find={find} chosen={chosen?.name} />;
+            if (find !== "") return <Hint>No service that you may discover has this text.</Hint>;
             return (
-              <>
-                <LongList label="Services" items={shown} keyOf={({ name }) => name}>
-                  {(each) => (
-                    <a
-                      class="row"
-                      href={hrefOf("services", {
-                        find,
-                        service: each.name,
-                        match: matchIn(each.name),
-                      })}
-                      aria-current={isChosen(each) ? "true" : undefined}
-                    >
-                      <span class="name">{visible(each.name)}</span>
-                      <Counts of={each} />
-                    </a>
-                  )}
-                </LongList>
-                <footer>{counted(shown.length, "service")}</footer>
-              </>
+              <Hint>
+                There is no service that you may discover. Whoever may register adds one with{" "}
+                <code>caucus service register web --port 8080</code>.
+              </Hint>
             );
           }}
         </Show>
       </Panel>
       <div class="stack">
         {service === undefined ? (
-          <WholeHistory services={live.value ?? []} />
+          <ServiceHistory
+            title="What has happened"
+            of={{}}
+            hidesDefault={!live.value?.some(({ name }) => name === DEFAULT_SERVICE)}
+          />
         ) : (
           <Service
             key={service}
             name={service}
-            index={index}
+            index={chosen?.index}
             find={find}
-            match={match}
-            chosen={query.get("instance")}
+            match={query.get("match") ?? ""}
+            chosen={query.get("instance") ?? undefined}
           />
         )}
       </div>
@@ -104,113 +71,125 @@ export function ServicesPage({ query }: Route): VNode {
   );
 }
 
-function WholeHistory({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
-  const live = useHistory();
-  const hasDefault = services.some(({ name }) => name === DEFAULT_SERVICE);
-  const value = live.value?.filter(
-    ({ id, service }) => hasDefault || id !== ANNOUNCED_ID || service !== DEFAULT_SERVICE,
+function troubleOf({ critical, hidden = 0, warning }: ServiceSummary): number {
+  return critical + hidden > 0 ? 2 : Number(warning > 0);
+}
+
+interface ServicesProps {
+  readonly services: readonly ServiceSummary[];
+  readonly find: string;
+  readonly chosen?: string | undefined;
+}
+
+export function Services({ chosen, find, services }: ServicesProps): VNode {
+  const sorted = [...services].sort((a, b) => troubleOf(b) - troubleOf(a));
+  return (
+    <>
+      <LongList label="Services" items={sorted} keyOf={({ name }) => name} chosen={chosen}>
+        {(each) => (
+          <a
+            class="row"
+            // A service that was found by its instances opens with only those.
+            href={hrefOf("services", {
+              find,
+              service: each.name,
+              match: hasText([each.name], find) ? "" : find,
+            })}
+            aria-current={each.name === chosen ? "true" : undefined}
+          >
+            <Name text={each.name} />
+            <Counts of={each} />
+          </a>
+        )}
+      </LongList>
+      <footer>{counted(services.length, "service")}</footer>
+    </>
   );
-  return <ServiceHistory title="What has happened" live={value ? { ...live, value } : live} />;
 }
 
 interface ServiceProps {
   readonly name: string;
+  /** Undefined if the list does not have the service. */
   readonly index: number | undefined;
   readonly find: string;
   /** Only instances with this text are listed. */
   readonly match: string;
-  readonly chosen: string | null;
+  readonly chosen: string | undefined;
 }
 
-function pathOf({ id, node }: ServiceInstance): string {
-  return `${node}/${id}`;
-}
-
-function useInstances(
-  service: string,
-  index: number | undefined,
-): Live<Awaited<ReturnType<Client["services"]["show"]>>> {
+/** A service may have very many instances, so they are read again only once its index has risen. */
+function useService(name: string, index: number | undefined): Live<WholeService> {
   const { client } = useSession();
   const listed = useRef(index);
   listed.current = index;
   return useLive(
-    (signal) => client.services.show(service, { signal }),
+    (signal) => readService(client, name, signal),
     async (signal, shown) => {
-      const isNews = (): boolean =>
-        listed.current === undefined ? shown.instances.length > 0 : listed.current > shown.index;
-      const endMs = performance.now() + INSTANCES_EVERY_MS;
-      do await pause(EVERY_MS / 4, signal);
-      while (!signal.aborted && !isNews() && performance.now() < endMs);
+      do await pause(listed.current === undefined ? EVERY_MS : EVERY_MS / 4, signal);
+      while (!signal.aborted && listed.current !== undefined && listed.current <= shown.index);
     },
-    [service],
+    [name],
   );
 }
 
 function Service({ chosen, find, index, match, name: service }: ServiceProps): VNode {
-  const live = useInstances(service, index);
+  const live = useService(service, index);
   const { value } = live;
-  const history = useHistory({ service }, value?.index);
-  const instances = useMemo(
-    () =>
-      STATUSES.flatMap((status) => value?.instances.filter((each) => each.status === status) ?? []),
-    [value],
-  );
-  const shown = useMemo(() => matching(instances, match), [instances, match]);
-  const instance = chosen === null ? shown[0] : instances.find((each) => pathOf(each) === chosen);
+  const instances = value?.instances ?? [];
+  const shown = useMemo(() => matching(instances, match), [value, match]);
+  const instance = instances.find((each) => pathOf(each) === chosen);
   const others = instances.filter((each) => each !== instance && each.status !== "critical").length;
   return (
     <>
-      <Panel title={visible(service)} actions={value && <Counts of={value} />}>
+      <Panel
+        title={visible(service)}
+        actions={value && <Counts of={value} />}
+        isWanted={value !== undefined && chosen === undefined}
+      >
         <Search
           label="Id, node, address or tag"
           value={match}
           onSearch={(text) => go("services", { find, service, match: text })}
         />
         <Show live={live}>
-          {({ cutOff }) => (
-            <div class="short">
-              {cutOff && (
-                <p class="notice warn">
-                  This node hears no leader, so its copy of the registry may be old.
-                </p>
-              )}
-              {instances.length === 0 && (
-                <Hint>It has no instances. The history says why the last one left.</Hint>
-              )}
-              <LongList key={match} label="Instances" items={shown} keyOf={pathOf}>
-                {(each) => (
-                  <a
-                    class="row instance"
-                    href={hrefOf("services", { find, service, match, instance: pathOf(each) })}
-                    aria-current={each === instance ? "true" : undefined}
-                  >
-                    <span class="name">{visible(each.id)}</span>
-                    <span class="faint">{visible(each.node)}</span>
-                    <span class="code faint">{visible(addressText(each))}</span>
-                    <Tags tags={each.tags} />
-                    <InstanceBadge instance={each} />
-                  </a>
-                )}
-              </LongList>
-              {match !== "" && (
+          {() =>
+            instances.length === 0 ? (
+              <Hint>It has no instances. If it had some, the history says why they left.</Hint>
+            ) : (
+              <>
+                <Instances
+                  key={match}
+                  instances={shown}
+                  beside="node"
+                  chosen={chosen}
+                  place={{ find, service, match }}
+                />
                 <footer>
-                  {number(shown.length)} of {counted(instances.length, "instance")}
+                  {match !== "" && `${number(shown.length)} of `}
+                  {counted(instances.length, "instance")}
+                  {chosen === undefined && shown.length > 0 && ". Choose one to see its checks."}
                 </footer>
-              )}
-            </div>
-          )}
+              </>
+            )
+          }
         </Show>
       </Panel>
       {instance && (
-        <InstanceView
-          key={pathOf(instance)}
-          instance={instance}
-          others={others}
-          events={history.value ?? []}
-          onChange={live.refresh}
-        />
+        <InstanceView key={chosen} instance={instance} others={others} onChange={live.refresh} />
       )}
-      <ServiceHistory title="History" live={history} />
+      {chosen !== undefined && value && !instance && (
+        <Panel
+          title={
+            <>
+              Instance <span class="code">{visible(chosen)}</span>
+            </>
+          }
+          isWanted
+        >
+          <Hint>This instance is not registered. If it was, the history says why it left.</Hint>
+        </Panel>
+      )}
+      <ServiceHistory title="History" of={{ service }} news={value?.index} />
     </>
   );
 }

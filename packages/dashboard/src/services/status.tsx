@@ -6,6 +6,11 @@ import { number } from "../parts/words.ts";
 
 type Status = ServiceInstance["status"];
 
+export interface Listed extends ServiceInstance {
+  /** Its node has been down for so long that clients are no longer told of it. */
+  readonly isHidden?: boolean;
+}
+
 export const STATUSES: readonly Status[] = ["critical", "warning", "passing"];
 export const TONES: Readonly<Record<Status, Tone>> = {
   passing: "good",
@@ -14,16 +19,18 @@ export const TONES: Readonly<Record<Status, Tone>> = {
 };
 
 /** Says why it is critical, if no check is the reason. */
-export function InstanceBadge({ instance }: { readonly instance: ServiceInstance }): VNode {
+export function InstanceBadge({ instance }: { readonly instance: Listed }): VNode {
+  if (instance.isHidden) return <Badge tone="bad">hidden</Badge>;
   if (instance.nodeDown) return <Badge tone="bad">node down</Badge>;
   if ((instance.maintenance ?? instance.nodeMaintenance) !== undefined)
     return <Badge tone="quiet">maintenance</Badge>;
   return <Badge tone={TONES[instance.status]}>{instance.status}</Badge>;
 }
 
-export function Counts({ of }: { readonly of: Pick<ServiceSummary, Status> }): VNode {
+export function Counts({ of }: { readonly of: Pick<ServiceSummary, Status | "hidden"> }): VNode {
   return (
     <>
+      {of.hidden !== undefined && <Badge tone="bad">{number(of.hidden)} hidden</Badge>}
       {STATUSES.filter((status) => of[status] > 0).map((status) => (
         <Badge key={status} tone={TONES[status]}>
           {number(of[status])} {status}

@@ -1,24 +1,26 @@
-/** Whether the node that has served this page still answers, and where to go if it does not. */
-import type { KnownMember } from "@caucus/client";
+/** Whether the node that has served this page still answers and hears a leader, and where to go if not. */
+import { CaucusError, type KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
 import { hrefAt } from "../parts/route.ts";
-import { useSession } from "../parts/session.ts";
-import { every, useLive } from "../parts/use-live.ts";
+import { PATIENTLY, useSession } from "../parts/session.ts";
+import { every, useLive, WITHOUT_QUORUM } from "../parts/use-live.ts";
 import { moment } from "../parts/words.ts";
 
 const PING_EVERY_MS = 1_000;
+const CONTACT_EVERY_MS = 2_000;
 const PING_MS_MAX = 2_000;
 const MEMBERS_EVERY_MS = 10_000;
 
 export interface OwnNode {
   readonly name: string | undefined;
   readonly isLost: boolean;
+  readonly isCutOff: boolean;
   readonly heardAtMs: number | undefined;
   readonly others: readonly KnownMember[];
 }
 
 export function useOwnNode(): OwnNode {
-  const { client, rights } = useSession();
+  const { client, has } = useSession();
   const ping = useLive(
     async (_signal, before: { isHeard: boolean; atMs: number | undefined } | undefined) => {
       // The client would try again, and the user must know at once.
@@ -35,8 +37,18 @@ export function useOwnNode(): OwnNode {
     [],
   );
   const { value: members = [] } = useLive(
-    async (signal) => (rights.has("gossip:read") ? await client.members({ signal }) : []),
+    async (signal) => (has("gossip:read") ? await client.members({ signal }) : []),
     every(MEMBERS_EVERY_MS),
+    [],
+  );
+  const { value: isCutOff = false } = useLive(
+    (signal) =>
+      client.services.ownNode({ ...PATIENTLY, signal }).then(
+        ({ cutOff }) => cutOff,
+        // A node that has never had a leader has no copy of the registry either.
+        (thrown: unknown) => WITHOUT_QUORUM.includes(CaucusError.from(thrown).code),
+      ),
+    every(CONTACT_EVERY_MS),
     [],
   );
   const self = members.find(({ isSelf }) => isSelf);
@@ -45,6 +57,7 @@ export function useOwnNode(): OwnNode {
       self &&
       `${self.rpcAddress === undefined ? `agent ${self.registryName ?? ""}` : `node ${self.id}`} · ${location.host}`,
     isLost: ping.value?.isHeard === false,
+    isCutOff,
     heardAtMs: ping.value?.atMs,
     others: members.filter(
       ({ apiAddress, isSelf, role }) => !isSelf && role !== undefined && apiAddress !== undefined,
@@ -52,12 +65,23 @@ export function useOwnNode(): OwnNode {
   };
 }
 
-export function LostNotice({ node: { heardAtMs, others } }: { readonly node: OwnNode }): VNode {
+export function NodeNotice({ node }: { readonly node: OwnNode }): VNode | null {
+  const { heardAtMs, isCutOff, isLost, others } = node;
+  if (!isLost && !isCutOff) return null;
   return (
-    <div class="notice bad lost" role="alert">
-      <strong>This node does not respond.</strong> What you see is old
-      {heardAtMs !== undefined && `, from ${moment(heardAtMs)}`}. The page goes on by itself when
-      the node is back.
+    <div class={isLost ? "notice bad lost" : "notice warn lost"} role="alert">
+      {isLost ? (
+        <>
+          <strong>This node does not respond.</strong> What you see is old
+          {heardAtMs !== undefined && `, from ${moment(heardAtMs)}`}. The page goes on by itself
+          when the node is back.
+        </>
+      ) : (
+        <>
+          <strong>This node hears no leader.</strong> What it shows of keys, services and nodes may
+          be old, and changes fail.
+        </>
+      )}
       {others.length > 0 && " Or open another member:"}
       {others.map(({ apiAddress, id }) => (
         <a key={id} href={hrefAt(apiAddress)} rel="noreferrer">

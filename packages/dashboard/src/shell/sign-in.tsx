@@ -1,7 +1,10 @@
-import { CaucusError, createClient } from "@caucus/client";
+import { CaucusError } from "@caucus/client";
 import type { VNode } from "preact";
+import { hasDrafts } from "../keys/drafts.ts";
 import { Failure } from "../parts/blocks.tsx";
 import { useAction } from "../parts/confirm.tsx";
+import { connect, PATIENTLY } from "../parts/session.ts";
+import { WITHOUT_QUORUM } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { sentence } from "../parts/words.ts";
 
@@ -24,11 +27,12 @@ async function signIn(given: string, password: string, open: SignInProps["open"]
       throw new CaucusError(code, `${message}; a password needs its name`);
     });
   }
-  const { auth } = createClient({ endpoints: [location.origin] });
-  await auth.signIn({ name, password, ttlMs: SIGN_IN_TTL_MS }).then(
-    ({ token }) => open(token),
-    (refusal: unknown) => open(password.trim()).catch(() => Promise.reject(refusal)),
-  );
+  await connect()
+    .auth.signIn({ name, password, ttlMs: SIGN_IN_TTL_MS }, PATIENTLY)
+    .then(
+      ({ token }) => open(token),
+      (refusal: unknown) => open(password.trim()).catch(() => Promise.reject(refusal)),
+    );
 }
 
 export function SignIn({ open, whyEnded }: SignInProps): VNode {
@@ -49,6 +53,9 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
           Sign in to Caucus
         </h1>
         {whyEnded && !error && <p class="notice warn">{visible(sentence(whyEnded))}</p>}
+        {hasDrafts() && (
+          <p class="notice warn">Unsaved text is kept in this page, for the user who typed it.</p>
+        )}
         <label>
           Name, if you have a password
           <input name="name" autocomplete="username" autocapitalize="none" />
@@ -58,6 +65,12 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
           <input name="token" type="password" autocomplete="off" required autofocus />
         </label>
         {error && <Failure error={error} />}
+        {error && WITHOUT_QUORUM.includes(error.code) && (
+          <p class="aside">
+            While the cluster has no leader, sign in at a member, with a token that has{" "}
+            <code>cluster:view</code>.
+          </p>
+        )}
         <button type="submit" class="primary" disabled={isBusy}>
           Sign in
         </button>

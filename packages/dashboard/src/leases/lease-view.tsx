@@ -1,0 +1,170 @@
+/** One lease with its keys. It may be a session of Consul. */
+import type { Client, LeaseView as Lease } from "@caucus/client";
+import type { ComponentChildren, VNode } from "preact";
+import { Facts, Gauge, Hint, Name, Panel, Show } from "../parts/blocks.tsx";
+import { Confirm, type Plan } from "../parts/confirm.tsx";
+import { LongList } from "../parts/long-list.tsx";
+import { hrefOf, placeOf } from "../parts/route.ts";
+import { useSession } from "../parts/session.ts";
+import { every, noneIf, useLive } from "../parts/use-live.ts";
+import { visible } from "../parts/visible.tsx";
+import { counted, duration, number } from "../parts/words.ts";
+import { Tags } from "../services/status.tsx";
+import { hexOf, readingsOf } from "./lease-ids.ts";
+
+const EVERY_MS = 1_000;
+const KEYS_MAX = 1_000;
+const KEYS_NAMED = 5;
+/** The lease of a session without a time to live has the longest one that there is. */
+const TTL_MS_MAX = 9_000_000_000_000;
+
+function isEndless({ consulSession, ttlMs }: Lease): boolean {
+  return consulSession !== undefined && ttlMs === TTL_MS_MAX;
+}
+
+export function timeToLive(lease: Lease): string {
+  if (isEndless(lease)) return "none";
+  return lease.consulSession ? `2 × ${lease.consulSession.ttl}` : duration(lease.ttlMs);
+}
+
+export function Remaining({ lease }: { readonly lease: Lease }): VNode {
+  const { remainingMs, ttlMs } = lease;
+  if (isEndless(lease)) return <span class="faint">no limit</span>;
+  return <Gauge share={remainingMs / ttlMs}>{duration(remainingMs)}</Gauge>;
+}
+
+/** The first reading of the text that is the id of a lease which the user can see. */
+export async function findLease(client: Client, text: string): Promise<string | undefined> {
+  for (const id of readingsOf(text))
+    if (await client.leases.show(id, { limit: 1 }).catch(noneIf("not_found", "permission_denied")))
+      return id;
+  return undefined;
+}
+
+/** A text that can be read in two ways is taken as decimal, so a link never leads to another lease. */
+export function LeaseView({ text }: { readonly text: string }): VNode {
+  const { client } = useSession();
+  const [id = ""] = readingsOf(text);
+  const live = useLive(
+    async (signal) => ({
+      lease: await client.leases.show(id, { limit: KEYS_MAX, signal }).catch(noneIf("not_found")),
+    }),
+    (signal, shown) => every(shown.lease ? EVERY_MS : 10 * EVERY_MS)(signal, shown),
+    [id],
+  );
+  const lease = live.value?.lease;
+  const session = lease?.consulSession;
+  return (
+    <Panel
+      title={
+        <>
+          {session ? "Session" : "Lease"}{" "}
+          <span class="code">{visible(session?.id ?? (lease ? id : text))}</span>
+        </>
+      }
+      actions={
+        lease && <EndLease id={id} label={session ? "Destroy" : "Revoke"} onDone={live.refresh} />
+      }
+      isWanted={(live.value ?? live.error) !== undefined}
+    >
+      <Show live={live}>
+        {() =>
+          lease === undefined ? (
+            <Hint>This lease or session has ended, or never existed.</Hint>
+          ) : (
+            <div class="short">
+              <Facts of={factsOf(lease)} />
+              <LeaseKeys lease={lease} />
+            </div>
+          )
+        }
+      </Show>
+    </Panel>
+  );
+}
+
+function factsOf(lease: Lease): Readonly<Record<string, ComponentChildren>> {
+  const session = lease.consulSession;
+  const facts = {
+    Remaining: <Remaining lease={lease} />,
+    "Time to live": `${timeToLive(lease)}${session && !isEndless(lease) ? ", since Consul doubles it" : ""}`,
+    Keys: number(lease.keyCount),
+  };
+  if (session === undefined) return { ...facts, "In hex": hexOf(lease.id) };
+  const { behavior, checks, lockDelayMs, name, node } = session;
+  return {
+    ...facts,
+    Name: name,
+    Node: <a href={hrefOf("nodes", { node })}>{visible(node)}</a>,
+    Checks: checks.length > 0 ? <Tags tags={checks} /> : "none",
+    "Its end": `${behavior}s its keys`,
+    "Lock delay": duration(lockDelayMs),
+  };
+}
+
+function LeaseKeys({ lease }: { readonly lease: Lease }): VNode {
+  const isText = lease.keyEncoding !== "base64";
+  return (
+    <>
+      <LongList
+        label="Keys of the lease"
+        items={lease.keys}
+        isWhole={!lease.more}
+        keyOf={(key) => key}
+      >
+        {(key) => (
+          <a class="row key" href={hrefOf("keys", isText ? placeOf(key) : { bytes: key })}>
+            <Name isCode text={isText ? key : `in base64: ${key}`} />
+          </a>
+        )}
+      </LongList>
+      {lease.more && (
+        <Hint>
+          These are the first {number(lease.keys.length)}. <code>caucus lease show {lease.id}</code>{" "}
+          lists all.
+        </Hint>
+      )}
+    </>
+  );
+}
+
+interface EndLeaseProps {
+  readonly id: string;
+  readonly label: string;
+  readonly onDone: () => void;
+}
+
+/** This is also how a lock is ended: many holders would not notice that only their key is gone. */
+export function EndLease({ id, label, onDone }: EndLeaseProps): VNode {
+  const { client } = useSession();
+  const plan = async (): Promise<Plan> => {
+    const {
+      consulSession: session,
+      keyCount,
+      keys,
+    } = await client.leases.show(id, { limit: KEYS_NAMED });
+    const { behavior = "delete", lockDelayMs = 0 } = session ?? {};
+    return {
+      question: session
+        ? `Destroy the session ${session.name || session.id} on ${session.node}?`
+        : `Revoke the lease ${id}?`,
+      body: (
+        <>
+          <p>
+            This {behavior}s {counted(keyCount, "key")}, and ends its locks. Its program may go on
+            as the holder until it notices that.
+            {lockDelayMs > 0 && ` Nobody can acquire those keys for ${duration(lockDelayMs)}.`}
+          </p>
+          <ul class="code">
+            {keys.map((key) => (
+              <li key={key}>{visible(key)}</li>
+            ))}
+            {keyCount > keys.length && <li>and {number(keyCount - keys.length)} more</li>}
+          </ul>
+        </>
+      ),
+      act: () => client.leases.revoke(id).then(onDone),
+    };
+  };
+  return <Confirm label={label} isGrave plan={plan} />;
+}

@@ -1,0 +1,131 @@
+/** What can be done with one node, and what stands against it. */
+import type { Client, KnownMember } from "@caucus/client";
+import type { VNode } from "preact";
+import { type Member, spareVoters, toleranceText } from "../cluster/health.ts";
+import type { ClusterState } from "../cluster/use-cluster.ts";
+import { Confirm, type Plan } from "../parts/confirm.tsx";
+import { PATIENTLY, useSession } from "../parts/session.ts";
+import { counted } from "../parts/words.ts";
+
+interface Scene {
+  readonly state: ClusterState;
+  readonly onDone: () => void;
+}
+
+interface Change {
+  readonly question: string;
+  readonly text: string;
+  /** The members as they would be. */
+  readonly after: readonly Member[];
+  readonly obstacle?: string | undefined;
+  readonly send: (client: Client) => Promise<unknown>;
+}
+
+function obstacleOf(
+  { cluster, members }: ClusterState,
+  { after, obstacle }: Change,
+): string | undefined {
+  if (spareVoters(members) < 0)
+    return `The cluster has no quorum, so it can't make any change. ${toleranceText(members)} If the others are lost for good, see caucus recover --help.`;
+  if (cluster.leader === undefined)
+    return "The cluster has no leader now, so it can't make any change.";
+  if (obstacle !== undefined || spareVoters(after) >= 0) return obstacle;
+  return "Afterwards, too few voters would respond, and writes would stop. Add or start another one first.";
+}
+
+function Offer({
+  change,
+  label,
+  onDone,
+  state,
+}: Scene & { readonly label: string; readonly change: Change }): VNode {
+  const { client } = useSession();
+  const { after, question, send, text } = change;
+  const voters = after.filter(({ role }) => role === "voter");
+  const plan = (): Plan => ({
+    question,
+    obstacle: obstacleOf(state, change),
+    body: (
+      <>
+        <p>{text}</p>
+        <p class={spareVoters(after) > 0 ? "notice good" : "notice warn"}>
+          Afterwards: {counted(voters.length, "voter")},{" "}
+          {voters.filter(({ answers }) => answers).length} answering. {toleranceText(after)}
+        </p>
+      </>
+    ),
+    act: () => send(client).then(onDone),
+  });
+  return <Confirm label={label} isGrave={label === "Remove"} plan={plan} />;
+}
+
+function changesOf(
+  member: Member,
+  members: readonly Member[],
+): Readonly<Record<string, Change | false>> {
+  const { answers, apiAddress, id, isLeader, isStandby, role } = member;
+  const silence = answers ? undefined : `Node ${id} does not respond. Start it first.`;
+  const withRole = (next: Member["role"]): Member[] =>
+    members.map((each) => (each === member ? { ...each, role: next } : each));
+  const election = isLeader ? " It leads, so the others elect a new leader." : "";
+  return {
+    "Make leader": role === "voter" &&
+      !isLeader && {
+        question: `Hand leadership to node ${id}?`,
+        text: `The leader brings node ${id} up to date, and lets it take over. Writes wait for a moment, and none is lost.`,
+        after: members,
+        obstacle: silence,
+        send: (client) => client.transferLeadership(id, PATIENTLY),
+      },
+    Promote: role === "learner" &&
+      !isStandby && {
+        question: `Give node ${id} a vote?`,
+        text: "Its disk then counts towards a majority, and it can become the leader. The cluster refuses this until it has caught up.",
+        after: withRole("voter"),
+        obstacle: silence,
+        send: (client) => client.promote(id, PATIENTLY),
+      },
+    Demote: role === "voter" && {
+      question: `Take the vote from node ${id}?`,
+      text: `It stays a member, as a learner with all the data, until you promote it.${election}`,
+      after: withRole("learner"),
+      send: (client) => client.demote(id, PATIENTLY),
+    },
+    Remove: {
+      question: `Remove node ${id}?`,
+      text: `It leaves the cluster for good, and serves no more requests: it can come back only with an empty data directory.${election}${apiAddress === location.host ? " It serves this page, so go on at another member." : ""}`,
+      after: members.filter((each) => each !== member),
+      send: (client) => client.removeMember(id, PATIENTLY),
+    },
+  };
+}
+
+export function MemberChanges({ member, ...scene }: Scene & { readonly member: Member }): VNode {
+  const { members } = scene.state;
+  // The API names a member by its id, so a change might hit the other one.
+  if (members.some(({ id, key }) => id === member.id && key !== member.key))
+    return <div class="actions">Two members have this id; see caucus cluster explain.</div>;
+  return (
+    <div class="actions">
+      {Object.entries(changesOf(member, members)).map(
+        ([label, change]) =>
+          change && <Offer key={label} label={label} change={change} {...scene} />,
+      )}
+    </div>
+  );
+}
+
+export function Add({ node, ...scene }: Scene & { readonly node: KnownMember }): VNode {
+  const { isRemoved, rpcAddress = "" } = node;
+  const id = Number(node.id);
+  if (isRemoved) return <>Stop it; caucus rejoin empties it for a return.</>;
+  if (!Number.isInteger(id) || scene.state.members.some((member) => member.id === id))
+    return <>A member has its id; see caucus cluster explain.</>;
+  const change: Change = {
+    question: `Add node ${id} at ${rpcAddress}?`,
+    text: "It becomes a learner: it gets all the data, and has no vote until it is promoted.",
+    after: scene.state.members,
+    send: (client) => client.addLearner(id, { ...PATIENTLY, rpcAddress }),
+  };
+  return <Offer label="Add" change={change} {...scene} />;
+}
