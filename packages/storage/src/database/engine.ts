@@ -126,6 +126,7 @@ export interface RowIterator {
 export interface TextScan {
   /** Like that of a `RowIterator`, but undefined if a key is not UTF-8. Those rows are then lost. */
   next(count: number): readonly Row[] | undefined;
+  seek(key: Uint8Array): void;
   close(): void;
 }
 

@@ -1,20 +1,25 @@
 import {
   compareBytes,
+  isDataKey,
   type KeyRange,
   type StateRange,
   type StateRecord,
   type Tally,
 } from "@caucus/kv";
-import type { DatabaseReads, RowIterator } from "../engine.ts";
+import type { DatabaseReads, TextScan } from "../engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, pooledStateKey } from "../key-layout.ts";
 
 const PAGE_RECORDS = 128;
 const PAGE_BYTES: number = 1024 * 1024;
+/** Keys as text halve the cost of a row, but making them into bytes costs about as much as one key. */
+const TEXT_ROWS_MIN = 4;
+/** After a key that is not UTF-8, so many scans don't try text, since a failed try costs half a scan. */
+const SCANS_WITHOUT_TEXT = 64;
 
 interface OpenScan {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
-  readonly iterator: RowIterator;
+  readonly iterator: TextScan;
 }
 
 /**
@@ -25,17 +30,30 @@ export class StoredScans {
   readonly #database: DatabaseReads;
   #open: OpenScan | undefined;
   #isReleaseDue: boolean = false;
+  #scansWithoutText = 0;
 
   constructor(database: DatabaseReads) {
     this.#database = database;
   }
 
-  scan(generation: number, { from, limit, to }: StateRange): readonly StateRecord[] {
+  scan(generation: number, range: StateRange): readonly StateRecord[] {
+    const { from, limit, to } = range;
     const records: StateRecord[] = [];
     if (limit <= 0 || (to !== undefined && compareBytes(from, to) >= 0)) return records;
-    const iterator = this.#iteratorAt(pooledStateKey(generation, from), endOf(generation, to));
+    // Only the table of current keys is mostly text.
+    const isText = limit >= TEXT_ROWS_MIN && isDataKey(from) && --this.#scansWithoutText < 0;
+    const iterator = this.#iteratorAt(
+      pooledStateKey(generation, from),
+      endOf(generation, to),
+      isText,
+    );
     while (records.length < limit) {
       const page = iterator.next(Math.min(limit - records.length, PAGE_RECORDS));
+      if (page === undefined) {
+        this.release();
+        this.#scansWithoutText = SCANS_WITHOUT_TEXT;
+        return this.scan(generation, range);
+      }
       if (page.length === 0) break;
       for (const { key, value } of page) {
         records.push({ key: key.subarray(GENERATION_PREFIX_BYTES), value });
@@ -72,21 +90,20 @@ export class StoredScans {
     this.#open = undefined;
   }
 
-  #iteratorAt(start: Uint8Array, end: Uint8Array): RowIterator {
+  #iteratorAt(start: Uint8Array, end: Uint8Array, isText: boolean): TextScan {
     const open = this.#open;
     if (open && compareBytes(open.end, end) === 0 && compareBytes(open.start, start) <= 0) {
       open.iterator.seek(start);
       return open.iterator;
     }
     this.release();
-    this.#open = {
-      start,
-      end,
-      iterator: this.#database.iterate("state", start, end, PAGE_BYTES, true),
-    };
+    const database = this.#database;
+    const ofTexts = isText ? database.textScans?.("state")(start, end, PAGE_BYTES) : undefined;
+    const iterator = ofTexts ?? database.iterate("state", start, end, PAGE_BYTES, true);
+    this.#open = { start, end, iterator };
     if (!this.#isReleaseDue) void Promise.resolve().then(this.#releaseWhenDue);
     this.#isReleaseDue = true;
-    return this.#open.iterator;
+    return iterator;
   }
 
   readonly #releaseWhenDue = (): void => {
