@@ -12,6 +12,7 @@ import { type OpenedStorage, openStorage } from "@caucus/storage";
 import type { SinkState } from "../src/api/key-watch.ts";
 import { ClusterBuilder } from "../src/backup/cluster-builder.ts";
 import { KeyPages } from "../src/pages/key-pages.ts";
+import { openBackupSource } from "../src/readers/backup-pages.ts";
 import { COUNT_KEYS } from "../src/readers/count-keys.ts";
 import { HASH_HISTORY } from "../src/readers/hash-history.ts";
 import { readPage } from "../src/readers/list-pages.ts";
@@ -199,3 +200,25 @@ for (const engine of ["rocksdb", "lmdb"] as const) {
       }),
   );
 }
+
+test("a backup starts a reader thread only for a large state", needs("rocksdb"), async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "caucus-readers-"));
+  const storage = await openStorage({ directory, label: 1, engine: "rocksdb" });
+  t.after(() => storage.close().finally(() => rmSync(directory, { recursive: true })));
+  const data = new MemoryKeyValues(storage.stateStore);
+  const base = testContext({ state: storage.stateStore });
+  const context = { ...base, readers: new Readers(base.slices, storage.readers) };
+  const backUp = async (keys: number) => {
+    for (let at = 0; at < keys; at++)
+      data.apply({ kind: "put", key: keyOf(at), value: new Uint8Array(10_000) });
+    await eventually("the database has all", () => storage.readers?.catchUp() ?? false);
+    const source = await openBackupSource(context);
+    let found = 0;
+    for (let page = await source.next(); page?.isLast !== true; page = await source.next())
+      found += page?.keys ?? 0;
+    source.close();
+    return [found, storage.readers?.size];
+  };
+  assert.deepEqual(await backUp(30), [30, 0]);
+  assert.deepEqual(await backUp(KEYS), [KEYS, 1]);
+});

@@ -11,7 +11,7 @@ import {
   type StateReader,
   type StateStore,
 } from "@caucus/kv";
-import type { Loadable } from "@caucus/storage";
+import type { Loadable, ReaderJob } from "@caucus/storage";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { refuseIfStopping } from "../runtime/readers.ts";
 
@@ -75,23 +75,44 @@ export interface BackupSource extends SnapshotHead {
   close(): void;
 }
 
+/** A state of about a megabyte is read several times as fast as a thread starts. */
+const PAGES_IN_PLACE = 6;
+
 /** The snapshot may lack what is still on its way to the database. */
-export async function openBackupSource({
-  readers,
-  signal,
-  slices,
-  state,
-}: NodeContext): Promise<BackupSource> {
-  const check = (): void => refuseIfStopping(signal);
+export async function openBackupSource(context: NodeContext): Promise<BackupSource> {
+  const { readers, signal } = context;
   const { threads } = readers;
-  const mayMove = threads?.keepsSnapshots && (await threads.start());
-  if (mayMove) await threads.catchUp();
-  const job = mayMove ? readers.open([BACKUP_PAGES], undefined, check) : undefined;
+  if (threads?.keepsSnapshots !== true) return sourceOf(context);
+  await threads.catchUp();
+  const small = threads.size === 0 ? await readWhole(await sourceOf(context)) : undefined;
+  if (small !== undefined) return small;
+  const isStarted = await threads.start();
+  const check = (): void => refuseIfStopping(signal);
+  return sourceOf(context, isStarted ? readers.open([BACKUP_PAGES], undefined, check) : undefined);
+}
+
+/** Closes the source. Undefined if it has many pages. */
+async function readWhole(source: BackupSource): Promise<BackupSource | undefined> {
+  const pages: (EncodedPage | undefined)[] = [];
+  try {
+    while (pages.length < PAGES_IN_PLACE && pages.at(-1)?.isLast !== true)
+      pages.push(await source.next());
+  } finally {
+    source.close();
+  }
+  if (pages.at(-1)?.isLast !== true) return undefined;
+  return { ...source, next: async () => pages.shift() };
+}
+
+async function sourceOf(
+  { signal, slices, state }: NodeContext,
+  job?: ReaderJob,
+): Promise<BackupSource> {
   const steps = BACKUP_PAGES.run(state);
   const next = async <Step>(): Promise<Step> => {
     if (job === undefined) {
       return await slices.call("long", () => {
-        check();
+        refuseIfStopping(signal);
         return steps.next().value as Step;
       });
     }
