@@ -15,7 +15,7 @@ const BUNDLE = join(SOURCES, "../bundle/caucus.js");
 /** With all dependencies. It needs the other packages beside packages/cli. */
 const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
 /** Those that only ask a cluster. */
-const CLIENT_COMMANDS = /^\.\/commands\/(keys\/|locks\/|cluster\/(members|status)-)/;
+const CLIENT_COMMANDS = /^\.\/commands\/(keys\/|locks\/|services\/|cluster\/(members|status)-)/;
 const NODE_COMMAND = "./commands/node/log-level-command.js";
 const BUNDLED_PACKAGES =
   /^(eventsource-parser|@caucus\/(base(\/denied-access|\/resolve-host|\/private-files)?|client|cli-base(\/client|\/process)?))$/;

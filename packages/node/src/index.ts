@@ -173,7 +173,7 @@ export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { CheckedCaller, GRAVE_RIGHTS } from "./auth/checked-caller.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
-export { copyBackup, saveBackup } from "./backup/backup-file.ts";
+export { saveBackup } from "./backup/backup-file.ts";
 export type { BackupManifest } from "./backup/backup-format.ts";
 export { asConsulArchive } from "./backup/consul-archive.ts";
 export type { Backups, OpenBackup } from "./backup/node-backups.ts";

@@ -26,9 +26,8 @@ import {
   copyBackup,
   readBackup,
   readManifest,
-  restoreBackup,
   saveBackup,
-} from "@caucus/node";
+} from "@caucus/node/backup";
 import { dateText } from "../auth/auth-text.ts";
 import { manifestText, summaryText } from "./backup-text.ts";
 
@@ -199,6 +198,7 @@ async function rehearse(
   source: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<BackupSummary> {
+  const { restoreBackup } = await import("@caucus/node");
   const restored = await withTemporaryFolder("caucus-verify-", (directory) =>
     restoreBackup(source, { directory, label: 1 }, { signal }),
   );
