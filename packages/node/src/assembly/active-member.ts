@@ -56,6 +56,7 @@ export interface ActiveMember extends ActiveMemberParts {
   readonly comparison: HistoryComparison;
   readonly clocks: ClockMonitor;
   readonly leases: LeaseKeeper;
+  readonly deletions: DeletionKeeper;
   readonly disk: DiskKeeper;
   readonly leadership: LeaderMonitor;
   readonly firstCatchUp: FirstCatchUp;
@@ -120,6 +121,7 @@ function withJobs(
   });
   const firstCatchUp = new FirstCatchUp(context);
   const leadership = new LeaderMonitor(context);
+  const deletions = new DeletionKeeper(context);
   // Jobs start in this order, and their warnings are shown in it.
   const jobs: readonly MemberJob[] = [
     clocks,
@@ -137,7 +139,7 @@ function withJobs(
     leadership,
     new ReadMonitor(context),
     new HungLeader(context),
-    new DeletionKeeper(context),
+    deletions,
   ];
   return {
     ...context,
@@ -145,6 +147,7 @@ function withJobs(
     autopilot,
     clusterMonitor,
     comparison,
+    deletions,
     firstCatchUp,
     joinLoop,
     leadership,

@@ -134,6 +134,7 @@ export class RaftRunner {
         services.deletionWaits.changed();
         registry.applied();
         if (this.#running?.routing.route.kind === "self") this.#running.leases.applied();
+        this.#running?.deletions.applied();
       },
       transferring: () => this.#running?.leases.handingOver(),
       poisoned: (error) => this.#raftFailed(error),

@@ -1,7 +1,7 @@
 import { openDeletion, THRESHOLDS } from "@caucus/kv";
 import { type MemberContext, type MemberJob, submitAsMember } from "./member-job.ts";
 
-const LOOK_EVERY_MS = 100;
+const RETRY_MS = 100;
 /**
  * So many slices are in the log at a time. A write waits for all of them, but with one in each round trip,
  * members that are 40 ms apart would delete only 6,000 keys a second.
@@ -10,12 +10,14 @@ const SLICES_UNDER_WAY = 4;
 
 type DeletionKeeperParts = Pick<
   MemberContext,
-  "clock" | "raft" | "rest" | "signal" | "sleep" | "state" | "writes"
+  "clock" | "raft" | "signal" | "sleep" | "state" | "writes"
 >;
 
 /** N352: while this node leads, carries out the open deletion, whoever has begun it. */
 export class DeletionKeeper implements MemberJob {
   readonly #parts: DeletionKeeperParts;
+  /** Set while it has nothing to do. */
+  #wake: (() => void) | undefined;
 
   constructor(parts: DeletionKeeperParts) {
     this.#parts = parts;
@@ -32,9 +34,22 @@ export class DeletionKeeper implements MemberJob {
   }
 
   async run(): Promise<void> {
-    const { rest, signal } = this.#parts;
-    for (; !signal.aborted; await rest(LOOK_EVERY_MS))
+    const { signal } = this.#parts;
+    signal.addEventListener("abort", () => this.#wake?.());
+    while (!signal.aborted) {
       if (this.#isDue()) await Promise.all(Array.from({ length: SLICES_UNDER_WAY }, this.#slice));
+      else {
+        await new Promise<void>((wake) => {
+          this.#wake = wake;
+        });
+        this.#wake = undefined;
+      }
+    }
+  }
+
+  /** Call this when entries have been applied. A new leader applies one of its own. */
+  applied(): void {
+    if (this.#wake !== undefined && this.#isDue()) this.#wake();
   }
 
   /** A slice that comes after the last one does nothing. */
@@ -42,7 +57,7 @@ export class DeletionKeeper implements MemberJob {
     while (this.#isDue()) {
       const command = { kind: "continue-deletion", keysMax: THRESHOLDS.sliceKeys } as const;
       const outcome = await submitAsMember(this.#parts, command);
-      if (outcome.kind !== "applied") await this.#parts.sleep(LOOK_EVERY_MS);
+      if (outcome.kind !== "applied") await this.#parts.sleep(RETRY_MS);
     }
   };
 

@@ -109,13 +109,13 @@ export const WAIT_MUTANTS: readonly Mutant[] = [
     "waits: a new leader leaves a deletion open",
     node(
       "upkeep/deletion-keeper",
-      "if (this.#isDue())\n",
-      "if (this.#isDue() && this.#parts.raft.driver.view().term === this.term)\n",
+      "    applied() {",
+      "    applied() { if (!openDeletion(this.#parts.state)) this.term = this.#parts.raft.driver.view().term;",
     ),
     node(
       "upkeep/deletion-keeper",
-      "rest(LOOK_EVERY_MS))",
-      "rest(LOOK_EVERY_MS), openDeletion(this.#parts.state) || (this.term = this.#parts.raft.driver.view().term))",
+      "return leads &&",
+      "return leads && raft.driver.view().term === this.term &&",
     ),
   ),
 ];

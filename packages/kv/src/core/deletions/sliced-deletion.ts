@@ -167,7 +167,7 @@ function firstRows(
 ): { readonly rows: readonly StateRecord[]; readonly next: Uint8Array | undefined } {
   const rows: StateRecord[] = [];
   let bytes = 0;
-  for (const row of findRows(state, range)) {
+  for (const row of findRows(state, range, keysMax + 1)) {
     if (rows.length === keysMax || bytes >= STEP_BYTES_MAX) return { rows, next: keyOf(row) };
     rows.push(row);
     bytes += row.key.length + row.value.length;

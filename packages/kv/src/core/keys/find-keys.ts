@@ -74,9 +74,10 @@ export function selectKeys(
 export function* findRows(
   reader: StateReader,
   { from, to }: KeyRange,
+  wanted?: number,
 ): Generator<StateRecord, undefined> {
   const bounds = dataBounds(from, to);
-  const cursor = new RowCursor(reader, bounds.to);
+  const cursor = new RowCursor(reader, bounds.to, wanted);
   for (let row = cursor.seek(bounds.from); row !== undefined; row = cursor.next()) yield row;
   return undefined;
 }
