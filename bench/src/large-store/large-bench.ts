@@ -12,7 +12,7 @@ import type { System } from "../systems/system.ts";
 import { portOf } from "../systems/system.ts";
 import { backUp, caughtUp, HALVES, LargeStore } from "./large-store.ts";
 
-const OWN_ROWS = ["fill", "restart", "save", "delete"] as const;
+const OWN_ROWS = ["fill", "list", "restart", "save", "delete"] as const;
 const COPY_ROWS = ["join", "restore"] as const;
 type Run = SizedRun<(typeof OWN_ROWS | typeof COPY_ROWS)[number]>;
 
@@ -49,6 +49,11 @@ async function operate(
   turn.note("written to disk, MB", writtenMegabytes(node.pid) - writtenBefore);
   turn.note("disk used, MB", diskMegabytes(node.dataDirectory));
   turn.note("peak memory, MB", peakMegabytes(node.pid));
+  if (
+    wants("list") &&
+    (await turn.attempt(system, "list all in pages, ms", () => store.list(port)))
+  )
+    turn.note("peak memory after the list, MB", peakMegabytes(node.pid));
   if (wants("restart"))
     turn.note("restart after kill -9, ms", (await system.restart?.("SIGKILL")) ?? Number.NaN);
   await store.check(port).catch((error) => turn.fail("checking the values", error));

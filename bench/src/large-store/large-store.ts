@@ -11,14 +11,17 @@ import {
   list,
   numbered,
   type Pair,
+  pairIn,
 } from "../etcd-client/checked-calls.ts";
 import { message } from "../etcd-client/etcd-calls.ts";
+import { Fields, revisionOf } from "../etcd-client/fields.ts";
 import { KvClient } from "../etcd-client/kv-client.ts";
 import { commandMs } from "../systems/timed-command.ts";
 
 export const VALUE_BYTES = 2_000;
 export const HALVES = ["/large/0/", "/large/1/"] as const;
 const SAMPLES = 200;
+const PAGE_KEYS = 500;
 const CATCH_UP_TIMEOUT_MS = 3_600_000;
 
 /** Keys whose values follow from their numbers, so that checking gigabytes needs no copy of them. */
@@ -38,6 +41,23 @@ export class LargeStore {
     this.#revisionAt = await fill(client, this.keys, (at) =>
       message(keyAt(at), valueAt(at, this.#randomBytes)),
     );
+  }
+
+  /** Reads all keys in pages of 500, as Kubernetes does. */
+  async list(port: number): Promise<void> {
+    using client = new KvClient(port);
+    const page = new Fields();
+    let [from, keys, revision] = ["/large/", 0, 0];
+    do {
+      page.read(
+        await client.call("Range", message(from, "/large0", PAGE_KEYS, revision)),
+        (field) => {
+          if (field === 2 && ++keys % PAGE_KEYS === 0) from = `${pairIn(page, 2).key}\0`;
+        },
+      );
+      revision ||= revisionOf(page);
+    } while (page.number(3) === 1);
+    assert.equal(keys, this.keys);
   }
 
   async check(port: number): Promise<void> {
