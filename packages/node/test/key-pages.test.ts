@@ -52,8 +52,12 @@ function sceneOf(t: TestContext, limits: Partial<typeof THRESHOLDS.page> = {}) {
       return state.scan(range);
     },
   };
-  const history = { id: 0 };
-  const pages = new KeyPages(state, () => history.id);
+  const history = { id: 0, storeBytes: 0 };
+  const pages = new KeyPages(
+    state,
+    () => history.id,
+    async () => history.storeBytes,
+  );
   const context = { pages, readers: new Readers(SLICES), slices: SLICES, state: counted as never };
   const list = async (range: KeyRange, limit: number, options = {}) =>
     await readPage(context, range, limit, options, { check() {}, guard: GUARD });
@@ -265,6 +269,16 @@ test("N361: many small ranges that are read once leave those that are read again
   fill("later", 300);
   const passes = [await misses(under("later")), await misses(under("later"))];
   assert.deepEqual([...passes, await misses(under("later"))], [3, 3, 0]);
+});
+
+test("N361: in a large store, one pass keeps little, and a range is in memory from its third", async (t) => {
+  const { fill, history, misses, pages } = sceneOf(t, { budgetBytes: 2_000_000 });
+  fill("k", 700);
+  history.storeBytes = 9_000_000;
+  await misses(under("k"), 50);
+  assert.ok(pages.bytes < 400_000, `${pages.bytes} bytes`);
+  await misses(under("k"), 50);
+  assert.equal(await misses(under("k"), 50), 0);
 });
 
 test("N361: a client that goes on after its last key proves no page", async (t) => {

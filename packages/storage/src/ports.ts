@@ -24,7 +24,7 @@ export interface StorageCounts {
 export interface StorageMeter {
   counts(): StorageCounts;
   /** Total size of the database files. */
-  diskBytes(): Promise<number>;
+  readonly diskBytes: () => Promise<number>;
   /** How much of that is free for new data. The file of LMDB never shrinks. */
   reusableBytes(): number;
   /**

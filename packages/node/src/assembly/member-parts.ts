@@ -36,7 +36,11 @@ export function memberPartsOf(
   const active = (outcome?: "not_applied"): ActiveMember => requireMember(node, outcome);
   const administration = new Administration({ ...node, require: () => active("not_applied") });
   const commitsEarly = (): boolean => node.lifecycle.active?.raft.driver.commitsEarly() === true;
-  const pages = new KeyPages(node.state, () => node.lifecycle.active);
+  const pages = new KeyPages(
+    node.state,
+    () => node.lifecycle.active,
+    node.storage.meter?.diskBytes,
+  );
   const renewals = new Renewals({ ...node, administration, commitsEarly, require: active });
   return {
     ...node,

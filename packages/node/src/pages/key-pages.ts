@@ -64,14 +64,19 @@ export type Keep = (rows: Rows, revision: number, next: Uint8Array | undefined) 
 const SCATTERED_PAGES_MAX = 64;
 /** The recent changes get this fraction of the budget. */
 const RECENT_SHARE: number = 1 / 64;
-/** Probation counts as full from this fraction of its half on. */
-const FULL_SHARE = 0.9;
+/** Probation counts as full from this share of the budget on. In a large store, most first reads are scans. */
+const FULL_SHARE = { usual: 0.45, inLargeStore: 0.125 };
+/** A store is large if its files have so many budgets. */
+const LARGE_STORE_BUDGETS = 4;
 /** About what the index takes for each key. */
 const KEY_BYTES = 80;
 
 export class KeyPages {
   readonly #state: StateReader;
   readonly #history: () => unknown;
+  readonly #storeBytes: (() => Promise<number>) | undefined;
+  /** Undefined while probation is too small for that to matter. */
+  #store: { isLarge: boolean } | undefined;
   #table = new PageTable();
   #sizes = new RangeSizes();
   /** The history, and the last open deletion, that the pages have seen. */
@@ -87,9 +92,10 @@ export class KeyPages {
   #recentBytes = 0;
 
   /** `state` may change in any way that continues its history, for as long as `history` returns the same. */
-  constructor(state: StateReader, history: () => unknown) {
+  constructor(state: StateReader, history: () => unknown, storeBytes?: () => Promise<number>) {
     this.#state = state;
     this.#history = history;
+    this.#storeBytes = storeBytes;
   }
 
   get bytes(): number {
@@ -108,8 +114,8 @@ export class KeyPages {
     const [span, table] = [spanOf(range), this.#table];
     const admission = this.#sizes.admission(name, span, budgetBytes());
     // Keeping costs an index and fresh memory, which are wasted if one page that nobody reads again replaces another.
-    const isFull = 2 * table.probationBytes >= FULL_SHARE * budgetBytes();
-    if (admission === "none" || (admission === "probation" && isFull)) return undefined;
+    if (admission === "none" || (admission === "probation" && this.#isProbationFull()))
+      return undefined;
     return (rows, revision, next) => {
       const isLate = !this.#follow() || table !== this.#table || revision < this.#recentSince;
       const loaded = { from: span.from, to: next ? latin1(next) : span.to };
@@ -157,6 +163,21 @@ export class KeyPages {
     [this.#owner, this.#deletion] = [this.#history(), deletion?.revision ?? 0];
     this.#followed = { revision: revision + 1, part: 0 };
     [this.#recent, this.#recentSince, this.#recentBytes, this.#backlog] = [[], revision, 0, 0];
+  }
+
+  #isProbationFull(): boolean {
+    const share = this.#table.probationBytes / budgetBytes();
+    if (share < FULL_SHARE.inLargeStore) this.#store = undefined;
+    else if (this.#store === undefined) {
+      const store = { isLarge: false };
+      this.#store = store;
+      const measured = (bytes: number): void => {
+        store.isLarge = bytes > LARGE_STORE_BUDGETS * budgetBytes();
+      };
+      // Only memory depends on the size, so a failure changes nothing.
+      this.#storeBytes?.().then(measured, () => undefined);
+    }
+    return share >= FULL_SHARE.usual || this.#store?.isLarge === true;
   }
 
   #find(form: Form, query: RowsQuery, span: Span, revision: number): FoundRows | undefined {
