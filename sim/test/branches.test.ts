@@ -20,7 +20,7 @@ const BRANCHES: Readonly<Record<string, readonly string[]>> = {
     "values?.length === keys.length",
   ],
   "kv/core/history/event-index": [
-    "this.#readFirstPart(revision, last)",
+    "firstPartOf(revision, last)",
     "places.length === limit",
     "events >= this.#limits.segmentEvents",
     "this.#made.shift()",
@@ -49,7 +49,18 @@ const BRANCHES: Readonly<Record<string, readonly string[]>> = {
     "pending.workBytes >= THRESHOLDS.batchWorkBytesMax",
     "inTurns(preparing, turnWorkBytes)",
   ],
-  "node/watch/history-reader": ["this.#isSparse = true"],
+  "node/watch/batch-reader": [
+    "isFar && stride === 0",
+    "this.cache.batch(name)",
+    "open.bytes + bytes > messageBytesMax",
+    "this.#bytes >= batchBytesMax",
+  ],
+  "node/watch/event-cache": [
+    "this.#youngBytes + entry.bytes > generationBytes()",
+    "old !== undefined",
+  ],
+  "node/watch/feed": ["length > Math.min(placesMax, placesPerWatch * this.#watches)"],
+  "node/watch/watch-hub": ["paced.dueMs <= this.#parts.nowMs()"],
 };
 
 /** The branches that the simulator can count from outside. */

@@ -1,15 +1,11 @@
 /** Bugs around large deletions, planted in code that no simulation runs. Each names the test that must find it. */
-import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { test } from "node:test";
-import { sampled } from "@caucus/base/testing";
-import { mutant, type Patch, patchesOf } from "../src/kernel/mutant.ts";
-import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
+import { patchesOf } from "../src/kernel/mutant.ts";
+import { type TestedMutant, testMutants } from "./tested-mutants.ts";
 
 const [kv, node, etcd] = [patchesOf("kv"), patchesOf("node"), patchesOf("etcd")];
 const NODES = "node/dist/test/sliced-deletions.test.js";
 
-const MUTANTS: readonly (readonly [name: string, file: string, finder: string, patch: Patch])[] = [
+const MUTANTS: readonly TestedMutant[] = [
   [
     "a reader thread reads half a deletion",
     "node/dist/test/sliced-readers.test.js",
@@ -54,17 +50,4 @@ const MUTANTS: readonly (readonly [name: string, file: string, finder: string, p
   ],
 ];
 
-for (const [name, file, finder, patch] of sampled(MUTANTS))
-  test(`a test finds that ${name}`, () => {
-    const build = new PatchedBuild(`deletions-${process.pid}`, COMMAND_PACKAGES);
-    const options = ["--test-reporter=tap", `--test-name-pattern=${finder}`, build.addTest(file)];
-    // With our variables, the child would report to our runner.
-    const report = () => spawnSync(process.execPath, options, { env: {}, encoding: "utf8" }).stdout;
-    try {
-      assert.match(report(), /^# pass 1\n# fail 0$/m);
-      build.apply(mutant(name, patch));
-      assert.match(report(), /^# pass 0\n# fail 1$/m);
-    } finally {
-      build.remove();
-    }
-  });
+testMutants("deletions", MUTANTS);

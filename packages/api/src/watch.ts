@@ -42,7 +42,12 @@ const event = {
     previous_compacted: {
       type: "boolean",
       description:
-        "With prev_kv=true: present if the key existed, but what it had is no longer kept. That happens only at the oldest revision.",
+        "With prev_kv=true: present if the key existed, but what it had is no longer kept. That happens only at the oldest revision, or with `previous_withheld`.",
+    },
+    previous_withheld: {
+      type: "boolean",
+      description:
+        "Present beside `previous_compacted` if what the key had is still kept, but this caller may not see old values.",
     },
   },
 } as const;

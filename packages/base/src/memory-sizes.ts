@@ -25,6 +25,7 @@ const PARTS = {
   memtables: [32, 64],
   logEntries: [2, 8],
   eventIndex: [16, 64],
+  eventCache: [8, 32],
   keyCounts: [16, 64],
   pages: [16, 128],
   cachedAnswers: [2, 16],

@@ -31,6 +31,10 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
     "history index for lagging watches",
     "if it is full, the history is read repeatedly",
   ],
+  eventCache: [
+    "[events that watches have read](../design/watches.md)",
+    "with their encodings. An event is kept for ten seconds after its last use at most",
+  ],
   keyCounts: ["counting keys", "per thread; only reached with keys that are kilobytes long"],
   pages: [
     "[ranges that are read](../design/pages.md)",

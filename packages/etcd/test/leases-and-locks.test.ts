@@ -57,10 +57,12 @@ describe("leases", { concurrency: true }, () => {
       assert.ok(BigInt(one) > 0n);
       for (const name of ["ez", "ea", "em", "eo"])
         await must(client, "Put", { key: `${by}/${name}`, lease: name === "eo" ? other : one });
-      const ended = [await watch.next(), await watch.next()];
+      const ended = new Map<unknown, string[]>();
+      while (ended.size < 2)
+        for (const { kv } of (await watch.next()).events ?? [])
+          ended.set(kv.mod_revision, [...(ended.get(kv.mod_revision) ?? []), kv.key.slice(-2)]);
       assert.ok(performance.now() - startMs >= 2_000);
-      const names = ended.map(({ events }) => events?.map(({ kv }) => kv.key.slice(-2)).join());
-      assert.deepEqual(new Set(names), new Set(["ea,em,ez", "eo"]));
+      assert.deepEqual(new Set([...ended.values()].map(String)), new Set(["ea,em,ez", "eo"]));
       watch.cancel();
       const left = async (): Promise<number> =>
         (await must(client, "LeaseTimeToLive", { ID: long })).TTL ?? 0;

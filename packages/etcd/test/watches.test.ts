@@ -46,12 +46,12 @@ describe("a stream of watches", () => {
       call.send({ create_request: { ...under("h/"), start_revision: first } });
       // The watch outlives the requests.
       call.halfClose();
-      const told = [await call.next(), await call.next(), await call.next()];
+      const told = [await call.next(), await call.next()];
       await putAll(member, ["h/d"]);
       told.push(await call.next());
       assert.deepEqual(
         told.map((each) => [(each.header?.revision ?? 0) - first, ...keysOf(each)].join()),
-        ["-1", "0,h/a,h/b", "1,h/c", "2,h/d"],
+        ["-1", "1,h/a,h/b,h/c", "2,h/d"],
       );
       call.cancel();
       await member.isIdle();
@@ -128,6 +128,39 @@ describe("a stream that is asked for progress", () => {
     }
     assert.ok(latest() > first + 40);
   });
+});
+
+describe("a stream whose watches are at different revisions", () => {
+  shareMember();
+
+  it("E4: watches that catch up in joined messages are answered exactly where they stand", async () => {
+    const start_revision = latest() + 1;
+    for (let count = 0; count < 300; count++) await putAll(member, ["j"], 1_000);
+    const call = grpc.open("Watch");
+    let isWriting = true;
+    const writer = async (): Promise<void> => {
+      while (isWriting) await putAll(member, ["j"]);
+    };
+    const writers = Promise.all([writer(), writer(), writer()]);
+    const seen: number[][] = [];
+    for (let round = 0; round < 20; round++) {
+      seen.push([]);
+      call.send({ create_request: { key: "j", start_revision } });
+      call.send(PROGRESS);
+      for (let id = 0; id !== -1; ) {
+        const { created, events = [], header, watch_id = 0 } = await call.next();
+        id = watch_id;
+        seen[id]?.push(...events.map(({ kv }) => kv.mod_revision));
+        for (const each of id === -1 ? seen : created ? [] : [seen[id]])
+          assert.equal(each?.at(-1), header?.revision);
+      }
+    }
+    isWriting = false;
+    await writers;
+    call.cancel();
+    for (const each of seen)
+      assert.ok(each.every((revision, at) => revision === start_revision + at));
+  });
 
   it("E4: answers a request for progress that came while another one waited", async () => {
     const call = await watch(grpc, { key: "later", start_revision: latest() + 2 });
@@ -165,10 +198,11 @@ describe("a stream without a watch that has begun", () => {
         await must(grpc, "Put", { key: keys[id] });
         if (latest() >= (starts[id] as number)) due[id]?.push(latest());
       }
-      for (let left = due.flat().length + 1; left > 0; left--) {
-        const { events, header, watch_id: id = 0 } = await call.next();
-        const revision = Number(events?.[0]?.kv.mod_revision ?? header?.revision);
-        if (id !== -1) assert.equal(due[id]?.shift(), revision);
+      for (let left = due.flat().length + 1; left > 0; ) {
+        const { events = [], header, watch_id: id = 0 } = await call.next();
+        const revision = Number(header?.revision);
+        for (const { kv } of events) assert.equal(due[id]?.shift(), kv.mod_revision);
+        left -= Math.max(1, events.length);
         // Go's client would now resume these watches after that revision.
         for (const each of id === -1 ? [0, 1, 2] : [id]) {
           assert.ok(revision + 1 >= (starts[each] as number), `seed ${seed}: a watch goes back`);
@@ -206,13 +240,14 @@ describe("a member that applies puts and their compaction together", () => {
         service.write(command),
       ),
     );
-    for (const revision of [first, first + 1, first + 2]) {
-      const [event] = (await call.next()).events ?? [];
-      assert.deepEqual(
-        [event?.kv.mod_revision, event?.prev_kv?.mod_revision],
-        [revision, revision - 1],
-      );
-    }
+    const told: unknown[] = [];
+    while (told.length < 3)
+      for (const { kv, prev_kv } of (await call.next()).events ?? assert.fail("it has ended"))
+        told.push([kv.mod_revision, prev_kv?.mod_revision]);
+    assert.deepEqual(
+      told,
+      [first, first + 1, first + 2].map((revision) => [revision, revision - 1]),
+    );
     await putAll(member, ["quiet"]);
     assert.deepEqual(keysOf(await call.next()), ["quiet"]);
     call.cancel();

@@ -42,6 +42,24 @@ test("H54: several watches on one socket get what each asked for, until they are
   });
 });
 
+test("H56: a watch that is behind gets a message for each revision, as any other", async () => {
+  await withServer(async ({ connect, put }) => {
+    const client = await connect();
+    await client.watch({ id: "live", key: "a" });
+    for (let count = 1; count <= 3; count++) {
+      put("a");
+      await client.heard({ kind: "events" }, count);
+    }
+    await client.watch({ id: "late", key: "a", revision: 2 });
+    const late = await client.heard({ kind: "events", id: "late" }, 3);
+    const live = await client.heard({ kind: "events", id: "live" }, 3);
+    assert.deepEqual(
+      late,
+      live.map((message) => ({ ...message, id: "late" })),
+    );
+  });
+});
+
 test("H54: a watch goes on after the last revision that its client has seen", async () => {
   await withServer(async ({ connect, put, service }) => {
     const first = await connect();

@@ -99,6 +99,7 @@ export { stateBefore } from "./core/deletions/state-before.ts";
 export { isSwept } from "./core/history/compaction.ts";
 export { EventIndex, type FoundEvents } from "./core/history/event-index.ts";
 export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
+export { comparePlaces } from "./core/history/event-segment.ts";
 export {
   type EventPlace,
   eventRows,
@@ -110,6 +111,7 @@ export {
   type RevisionEvents,
   type RevisionProblem,
   readEvents,
+  readParts,
   recordBefore,
   recordOf,
   revisionProblem,

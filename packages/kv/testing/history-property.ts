@@ -177,11 +177,18 @@ function compare(reader: StateReader, model: StateModel, revision: number): void
     before: recordBefore(reader, event, revision),
     after: recordOf(reader, event, revision),
   }));
-  const together = Array.from(recordsOf(reader, events.events, revision, true), (each) => ({
-    key: latin1(each.event.key),
-    before: each.previous,
-    after: each.record,
-  }));
+  const together = Array.from(
+    recordsOf(
+      reader,
+      events.events.map((event) => ({ event, revision })),
+      true,
+    ),
+    (each) => ({
+      key: latin1(each.event.key),
+      before: each.previous,
+      after: each.record,
+    }),
+  );
   assert.deepEqual(together, found);
   found.sort((a, b) => (a.key < b.key ? -1 : 1));
   // What the oldest revision replaced is gone, but its events are complete.

@@ -134,6 +134,7 @@ export type {
   PartialWatch,
   RevisionMessage,
   SinkState,
+  Taken,
   WatchEnd,
   WatchEvent,
   WatchMessage,

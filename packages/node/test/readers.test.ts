@@ -9,7 +9,6 @@ import { createSeededRng, latin1, nextInteger } from "@caucus/base";
 import { eventually, needs } from "@caucus/base/testing";
 import { HistoryHash, readAppliedPosition } from "@caucus/kv";
 import { type OpenedStorage, openStorage } from "@caucus/storage";
-import type { SinkState } from "../src/api/key-watch.ts";
 import { ClusterBuilder } from "../src/backup/cluster-builder.ts";
 import { KeyPages } from "../src/pages/key-pages.ts";
 import { openBackupSource } from "../src/readers/backup-pages.ts";
@@ -18,7 +17,6 @@ import { HASH_HISTORY } from "../src/readers/hash-history.ts";
 import { readPage } from "../src/readers/list-pages.ts";
 import { GUARD, readList } from "../src/replica/state-reads.ts";
 import { Readers } from "../src/runtime/readers.ts";
-import { WatchHub } from "../src/watch/watch-hub.ts";
 import { MemoryKeyValues } from "../testing/index.ts";
 import { testContext } from "./test-context.ts";
 
@@ -98,25 +96,6 @@ async function install({ state, storage }: Scene, meanwhile?: () => Promise<void
   await builder.install(readAppliedPosition(state));
 }
 
-async function replay({ below, data, state }: Scene, previous: boolean, readers?: Readers) {
-  const nowMs = () => performance.now();
-  const hub = new WatchHub({ state, readers, nowMs, turn: setImmediate, watchesMax: 1 });
-  const told: unknown[] = [];
-  const request = { range: { from: keyOf(50), to: undefined }, revision: 2, previous };
-  const watch = hub.open(request, {
-    tell(message) {
-      const mood: SinkState = (["full", "declined"] as const)[below(10)] ?? "ready";
-      if (mood !== "ready") setImmediate(() => watch.resume());
-      if (mood !== "declined" && message.kind === "events") told.push(message);
-      return mood;
-    },
-    end: (reason) => told.push(reason),
-  });
-  await eventually("the last event", () => Object(told.at(-1)).revision === data.revision);
-  watch.close();
-  return told;
-}
-
 for (const engine of ["rocksdb", "lmdb"] as const) {
   const withScenes = async (
     t: TestContext,
@@ -175,28 +154,6 @@ for (const engine of ["rocksdb", "lmdb"] as const) {
           assert.equal(await count(), KEYS - 50);
         });
         assert.equal(await count(), KEYS);
-      }),
-  );
-
-  test(
-    `N222: on ${engine}, a long replay tells the same with a reader thread, also around a large revision`,
-    needs(engine),
-    (t) =>
-      withScenes(t, [3], async (scene) => {
-        const value = new Uint8Array(600_000);
-        const operations = [98, 99].map((at) => ({ kind: "put" as const, key: keyOf(at), value }));
-        for (let round = 0; round < 200; round++) {
-          if (round === 100) scene.data.apply({ kind: "batch", operations });
-          scene.change();
-        }
-        scene.put(100);
-        await eventually("the database has all", () => scene.storage.readers?.catchUp() ?? false);
-        for (const previous of [false, true])
-          assert.deepEqual(
-            await replay(scene, previous, scene.readers),
-            await replay(scene, previous),
-          );
-        assert.ok((await scene.moved()) > 4);
       }),
   );
 }

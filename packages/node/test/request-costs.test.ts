@@ -59,7 +59,13 @@ class Store {
   watch(ranges: readonly KeyRange[], revision: number) {
     const turns: (() => void)[] = [];
     const turn = (work: () => void) => void turns.push(work);
-    const hub = new WatchHub({ state: this.state, nowMs: () => 0, turn, watchesMax: 1_000 });
+    const hub = new WatchHub({
+      state: this.state,
+      nowMs: () => 0,
+      turn,
+      after: () => assert.fail("no watch is busy"),
+      watchesMax: 1_000,
+    });
     const told = ranges.map((range) => {
       const events: string[] = [];
       hub.open(

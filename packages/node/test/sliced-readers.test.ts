@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { latin1 } from "@caucus/base";
-import { EventIndex, listRecords } from "@caucus/kv";
+import { EventIndex, listRecords, readParts } from "@caucus/kv";
 import type { ReaderThreads } from "@caucus/storage";
 import { Readers } from "../src/runtime/readers.ts";
 import { sceneOf, slice, under } from "./sliced-scene.ts";
@@ -23,7 +23,8 @@ test("N355: an index that was made during a deletion finds the slices that came 
     const keys: string[] = [];
     for (let next = { revision, part: 0 }; next.revision <= revision + 1; ) {
       const found = index.find(under(prefix), next, revision + 1, 10);
-      keys.push(...found.parts.flatMap(({ events }) => events.map(({ key }) => latin1(key))));
+      for (const { events } of readParts(state, found.places))
+        keys.push(...events.map(({ key }) => latin1(key)));
       next = found.next;
     }
     return keys;

@@ -4,9 +4,9 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Command, readCounters, type StateReader } from "@caucus/kv";
+import { type Command, readCounters, type StateReader, THRESHOLDS } from "@caucus/kv";
 import fc from "fast-check";
-import type { SinkState, WatchMessage, WatchRequest } from "../src/api/key-watch.ts";
+import type { SinkState, WatchEvent, WatchMessage, WatchRequest } from "../src/api/key-watch.ts";
 import { WatchHub } from "../src/watch/watch-hub.ts";
 import { MemoryKeyValues } from "../testing/index.ts";
 
@@ -108,6 +108,8 @@ class Client {
   readonly watch: ReturnType<WatchHub["open"]>;
   #position: number;
   #compacted: number | undefined;
+  /** Of a revision that is not complete yet. */
+  #begun: readonly WatchEvent[] = [];
 
   constructor(world: World, request: WatchRequest, moods: () => SinkState) {
     const { hub, model } = world;
@@ -117,6 +119,17 @@ class Client {
     this.#oldest = () => world.oldest;
     this.watch = hub.open(request, {
       tell: (message) => this.#tell(message),
+      tellJoined: (messages) => {
+        assert.ok(
+          this.#begun.length === 0 && messages.every(({ isLast }) => isLast),
+          "only whole revisions are joined",
+        );
+        for (const [at, message] of messages.entries()) {
+          const state = this.#tell(message);
+          if (state !== "ready") return { count: state === "full" ? at + 1 : at, state };
+        }
+        return { count: messages.length, state: "ready" };
+      },
       end: (reason) => {
         assert.equal(reason.kind, "compacted");
         this.#compacted = reason.kind === "compacted" ? reason.oldest : 0;
@@ -138,10 +151,13 @@ class Client {
     if (mood === "declined" || message.kind === "waiting") return mood;
     const { revision } = message;
     assert.ok(revision >= this.#position, `${revision} after ${this.#position}`);
+    const events = message.kind === "events" ? [...this.#begun, ...message.events] : [];
+    if (message.kind === "events") this.#begun = message.isLast ? [] : events;
+    if (message.kind === "events" && !message.isLast) return mood;
     const missed = this.#expected(this.#position, revision);
     if (message.kind === "mark") assert.deepEqual(missed, [], "a mark comes after the events");
     else {
-      const told = message.events.map((event) => ({
+      const told = events.map((event) => ({
         revision: event.record?.modRevision ?? revision,
         key: text(event.key),
         isPut: event.kind === "put",
@@ -150,12 +166,12 @@ class Client {
       }));
       // What an event at the oldest revision has replaced is not kept.
       const shown = missed.map((event, place) =>
-        told[place]?.previous === "" && event.revision <= this.#oldest()
+        this.#request.previous === false ||
+        (told[place]?.previous === "" && event.revision <= this.#oldest())
           ? { ...event, previous: "" }
           : event,
       );
       assert.deepEqual(told, shown, "the next revision comes, whole and in order");
-      assert.ok(message.isLast);
     }
     this.#position = revision;
     return mood;
@@ -194,6 +210,7 @@ class World {
     // Every look at the clock takes a while, so that turns end early.
     nowMs: () => (this.#nowMs += 0.3),
     turn: (work) => this.turns.push(work),
+    after: (_, run) => this.turns.push(run),
     watchesMax: 1_000,
   });
 
@@ -288,7 +305,7 @@ class World {
       revision: start === 0 ? undefined : Math.max(1, this.#node.revision + start),
       puts: start % 5 !== 1,
       deletes: start % 5 !== 2,
-      previous: true,
+      previous: start % 3 !== 1,
     };
     const moods = (): SinkState => {
       const states = ["ready", "ready", "full", "ready", "declined", "ready", "full"] as const;
@@ -298,11 +315,25 @@ class World {
   }
 }
 
-test("N75, N76, N77: every watch gets its events once, in order and whole, and no mark is early", () => {
+const limits = fc.record({
+  stepEventsMax: fc.constantFrom(1, 3, 512),
+  messageBytesMax: fc.constantFrom(1, 250, 10_000),
+  batchBytesMax: fc.constantFrom(1, 500, 10_000),
+  placesPerWatch: fc.constantFrom(1, 4, 32),
+  placesMax: fc.constant(64),
+  paceMsPerWatch: fc.constantFrom(0, 0.5, 5),
+  cacheBytes: fc.constantFrom(1, 10_000, 1_000_000),
+});
+
+test("N75, N76, N77: every watch gets its events once, in order and whole, and no mark is early", (t) => {
+  const { nearRevisionsMax, watch } = THRESHOLDS;
+  t.after(() => Object.assign(THRESHOLDS, { nearRevisionsMax, watch }));
+  const actions = fc.array(action, { minLength: 20, maxLength: 200, size: "max" });
   fc.assert(
-    fc.property(fc.array(action, { minLength: 20, maxLength: 200, size: "max" }), (actions) => {
+    fc.property(actions, limits, fc.constantFrom(0, 32), (steps, drawn, near) => {
+      Object.assign(THRESHOLDS, { nearRevisionsMax: near, watch: drawn });
       const world = new World();
-      for (const next of actions) world.run(next);
+      for (const next of steps) world.run(next);
       world.finish();
     }),
     { numRuns: 150, includeErrorInReport: true },

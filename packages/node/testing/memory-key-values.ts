@@ -106,6 +106,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
       state,
       nowMs: () => performance.now(),
       turn: (work) => void setImmediate(work),
+      after: (delayMs, run) => void setTimeout(delayMs).then(run),
       watchesMax: 1_000,
     });
     const context = {

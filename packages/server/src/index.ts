@@ -47,7 +47,8 @@ export type { Built, LongResponse, ResponsePlan } from "./responses/long-respons
 export { type ListSource, PagedList } from "./responses/paged-list.ts";
 export { PAGE_BYTES, type ResponseMemory } from "./responses/response-memory.ts";
 export { Server } from "./server.ts";
+export { type JoinedMessages, SMALL_MESSAGE_BYTES } from "./streams/joined-messages.ts";
 export { hasChanged, waitForChange } from "./streams/wait-for-change.ts";
-export { SMALL_MESSAGE_BYTES, type WatchOutlet, type WatchStream } from "./streams/watch-stream.ts";
+export type { WatchOutlet, WatchStream } from "./streams/watch-stream.ts";
 export { ELECTION_WAIT_MS, type LeaderContact } from "./waits/leader-contact.ts";
 export type { Waits } from "./waits/waits.ts";

@@ -80,6 +80,7 @@ test("H51: a watch waits for a slow client within the budget, and ends with its 
   const sent: { size: number; taken: (() => void) | undefined }[] = [];
   const ends: unknown[] = [];
   const outlet: WatchOutlet = {
+    sendJoined: () => assert.fail("one event follows the other"),
     isBusy: () => false,
     encode: (message) =>
       Buffer.from((message.kind === "events" && message.events[0]?.record?.value) || []),
@@ -99,6 +100,29 @@ test("H51: a watch waits for a slow client within the budget, and ends with its 
   revoke();
   await eventually("the watch ends", () => ends.length > 0);
   assert.deepEqual(ends, ["permission_revoked"]);
+});
+
+test("N101: no joined events are sent once the right has ended", async (t) => {
+  const { callerOf, revoke, server, socket, token } = await secured(t);
+  const caller = await callerOf(token);
+  for (const key of ["app/a", "app/b"])
+    await caller.keyValues.write({ kind: "put", key: bytes(key), value: bytes("v") });
+  const told: unknown[] = [];
+  const outletOf = (sent: () => void): WatchOutlet => ({
+    isBusy: () => false,
+    encode: () => Buffer.of(0),
+    send: () => void told.push("one"),
+    sendJoined: ({ revision }) => {
+      told.push(revision);
+      sent();
+    },
+    end: () => void told.push("end"),
+  });
+  // Both are served in one turn, so nothing but the check of each message comes between.
+  for (const sent of [revoke, () => {}])
+    server.watch(caller, { range: APP, revision: 2 }, socket, outletOf(sent));
+  await eventually("both end", () => told.filter((each) => each === "end").length === 2);
+  assert.deepEqual(told, [3, "end", "end"]);
 });
 
 test("H91: a waiter gets the lock when its holder leaves, or is sent away by a stop", async (t) => {

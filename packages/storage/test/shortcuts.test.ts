@@ -71,8 +71,8 @@ function checkEvents(store: kv.StateStore, index: EventIndex, range: kv.KeyRange
   for (const revision of [Math.ceil((oldest + last) / 2), oldest]) {
     const found = [];
     for (let from = { revision, part: 0 }; from.revision <= last; ) {
-      const { next, parts } = index.find(range, from, last, 2);
-      found.push(...parts);
+      const { next, places } = index.find(range, from, last, 2);
+      found.push(...kv.readParts(store, places));
       from = next;
     }
     assert.deepEqual(found, kv.readEvents(store, { revision, part: 0 }, 999).filter(isWanted));

@@ -33,14 +33,23 @@ export function lowThresholds(seed: number): Thresholds {
       followEventsMax: dice.pick([4, 64, 1_024]),
       budgetBytes: dice.pick([8_000, 60_000, 1_000_000]),
     },
+    watch: {
+      stepEventsMax: dice.pick([1, 4, 64]),
+      messageBytesMax: dice.pick([250, 600, 100_000]),
+      batchBytesMax: dice.pick([1, 400, 4_000]),
+      placesPerWatch: dice.pick([1, 4, 32]),
+      placesMax: 32,
+      paceMsPerWatch: dice.pick([0, 0.5, 20]),
+      cacheBytes: dice.pick([2_000, 20_000, 1_000_000]),
+    },
   };
 }
 
-/** One seed in five has low thresholds from its start. All have tiny slices and pages. */
+/** One seed in five has low thresholds from its start. All have tiny slices, pages and batches of events. */
 export function thresholdsOf(seed: number): Thresholds {
   const low = lowThresholds(seed);
-  const { page, sliceKeys, unslicedKeysMax } = low;
-  return seed % 5 === 0 ? low : { ...REAL_THRESHOLDS, page, sliceKeys, unslicedKeysMax };
+  const { page, sliceKeys, unslicedKeysMax, watch } = low;
+  return seed % 5 === 0 ? low : { ...REAL_THRESHOLDS, page, sliceKeys, unslicedKeysMax, watch };
 }
 
 /** Sets the thresholds of this process. Returns the function that restores the former ones. */

@@ -36,7 +36,7 @@ export const AUTH_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "rights of a watch checked only now and then",
-    node("requests/store", "hold.stands() ?", "true ?"),
+    node("requests/store", "(hold.stands() ?", "(true ?"),
   ),
   mutant(
     "rights: foreign key deleted by a revocation",

@@ -154,6 +154,10 @@ export class WatchedClusters {
         this.#told(connection, message);
         return sink.tell(message);
       },
+      tellJoined: (messages) => {
+        for (const message of messages) this.#told(connection, message);
+        return sink.tellJoined?.(messages);
+      },
       end: (reason) => {
         connection.isOpen = false;
         if (reason.kind !== "failed" || !isFarewell(reason.error)) sink.end(reason);

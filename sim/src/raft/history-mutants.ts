@@ -181,68 +181,6 @@ const LEASES: readonly Mutant[] = [
   ),
 ];
 
-const WATCHES: readonly Mutant[] = [
-  mutant(
-    "event lost at a change of leader",
-    node(
-      "watch/tail-reader",
-      "if (this.#members.size === 0)",
-      "const { term } = readAppliedPosition(this.#parts.state);\n" +
-        "const isNew = term !== this.term;\nthis.term = term;\n" +
-        "if (this.#members.size === 0 || isNew)",
-    ),
-    node(
-      "watch/tail-reader",
-      "readCounters, readEvents,",
-      "readAppliedPosition, readCounters, readEvents,",
-    ),
-  ),
-  mutant(
-    "event told again after a reconnect",
-    node(
-      "watch/watch-hub",
-      "const next = beginOf(revision ?? currentRevision(state) + 1);",
-      "const next = beginOf(revision === undefined ? currentRevision(state) + 1 : revision - 1);",
-    ),
-  ),
-  mutant(
-    "watch goes on with the latest revision of another node",
-    node(
-      "watch/watch-hub",
-      "const next = beginOf(revision ?? currentRevision(state) + 1);",
-      "const next = beginOf(currentRevision(state) + 1);",
-    ),
-  ),
-  mutant(
-    "mark given early",
-    node(
-      "watch/watch-hub",
-      "const revision = this.#tip.has(watch) ? Math.max(own, this.#tip.passed) : own;",
-      "const revision = latest;",
-    ),
-  ),
-  mutant(
-    "only live events after a snapshot",
-    node(
-      "watch/tail-reader",
-      "this.#dismiss(watch, revision);\n                this",
-      "watch.next = beginOf(latest + 1);\n                this",
-    ),
-  ),
-  mutant(
-    "watch goes on although its past is compacted",
-    node("watch/history-reader", "this.#watch.next.revision < oldest", "false"),
-  ),
-  mutant(
-    "declined event lost",
-    node(
-      "watch/tail-reader",
-      'watch.tell(message, nowMs()) !== "declined"',
-      "watch.tell(message, nowMs())",
-    ),
-  ),
-];
-
 export const HISTORY_MUTANTS: readonly Mutant[] = [
   ...WRITTEN,
   ...READ,
@@ -251,5 +189,4 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
   ...SESSIONS,
   ...TRANSACTIONS,
   ...LEASES,
-  ...WATCHES,
 ];

@@ -3,6 +3,7 @@
  */
 import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
 import { EARLY_COMMIT_MUTANTS } from "./early-commit-mutants.ts";
+import { EVENT_MUTANTS } from "./event-mutants.ts";
 import { HISTORY_MUTANTS } from "./history-mutants.ts";
 import { LOCK_MUTANTS } from "./lock-mutants.ts";
 import { SLICE_MUTANTS } from "./slices/slice-mutants.ts";
@@ -362,6 +363,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   ...SNAPSHOTS,
   ...STATE,
   ...HISTORY_MUTANTS,
+  ...EVENT_MUTANTS,
   ...THRESHOLD_MUTANTS,
   ...LOCK_MUTANTS,
   ...SLICE_MUTANTS,

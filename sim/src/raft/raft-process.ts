@@ -119,6 +119,7 @@ export class RaftProcess implements ObservedNode, WatchableNode {
       state: this.state,
       nowMs: () => machine.clock.monotonicMs(),
       turn: (work) => this.#loop.defer(work),
+      after: (delayMs, run) => void this.#loop.after(delayMs, run),
       watchesMax: WATCHES_MAX,
     });
     this.driver = this.#createDriver();

@@ -59,8 +59,8 @@ const HISTORY_AHEAD: readonly Mutant[] = [
     "history ahead is read as events",
     kv(
       "core/history/history",
-      "readCounters(reader).revision + 1",
-      "readCounters(reader).revision + 2",
+      "const last = readCounters(reader).revision;",
+      "const last = readCounters(reader).revision + 1;",
     ),
   ),
   mutant(

@@ -4,7 +4,9 @@
  */
 import type {
   KeyWatch,
+  RevisionMessage,
   SinkState,
+  Taken,
   WatchEnd,
   WatchMessage,
   WatchRequest,
@@ -53,10 +55,14 @@ export interface WatcherParts {
 /** Shares of the messages after which, or instead of which, the client needs a moment. */
 const FULL_RATE = 0.05;
 const DECLINED_RATE = 0.05;
+/** Share of the connections that have a second watch. */
+const TWIN_RATE = 0.5;
 
 interface Connection {
   readonly node: WatchableNode;
   watch: KeyWatch | undefined;
+  /** A quick watch of the same keys, which leaves what it has read in the node's cache. */
+  twin?: KeyWatch | undefined;
   /** When the last message arrives: they don't overtake each other. */
   arrivalMs: number;
 }
@@ -89,7 +95,7 @@ export class Watcher {
   }
 
   #connect(): void {
-    const { anyNode, checkers, name, range, world } = this.#parts;
+    const { anyNode, checkers, dice, name, range, world } = this.#parts;
     const node = anyNode();
     node?.enter(() => {
       const latest = node.latestRevision();
@@ -108,8 +114,13 @@ export class Watcher {
         revision: this.#next,
         previous: true,
       };
+      if (dice.chance(TWIN_RATE)) {
+        const twin = { ...request, previous: dice.chance(0.5) };
+        connection.twin = node.watch(twin, { tell: () => "ready", end: () => {} });
+      }
       connection.watch = node.watch(request, {
         tell: (message) => this.#take(connection, message),
+        tellJoined: (messages) => this.#takeJoined(connection, messages),
         end: (reason) => this.#travel(connection, () => this.#ended(reason)),
       });
       this.#askForMarks(connection);
@@ -127,9 +138,12 @@ export class Watcher {
   }
 
   #disconnect(): void {
-    const { node, watch } = this.#connection ?? {};
+    const { node, twin, watch } = this.#connection ?? {};
     this.#connection = undefined;
-    node?.enter(() => watch?.close());
+    node?.enter(() => {
+      watch?.close();
+      twin?.close();
+    });
   }
 
   /** The node has a message, which the client may not be able to take now. */
@@ -142,6 +156,16 @@ export class Watcher {
       connection.node.enter(() => connection.watch?.resume());
     });
     return isDeclined ? "declined" : "full";
+  }
+
+  /** It takes the first few, as a client does whose node is short of memory. */
+  #takeJoined(connection: Connection, messages: readonly RevisionMessage[]): Taken {
+    const wanted = this.#parts.dice.pick([1, 2, messages.length, messages.length]);
+    for (const [at, message] of messages.slice(0, wanted).entries()) {
+      const state = this.#take(connection, message);
+      if (state !== "ready") return { count: state === "full" ? at + 1 : at, state };
+    }
+    return { count: wanted, state: "ready" };
   }
 
   /** Runs `arrive` after a network delay, unless the client has given up the connection. */

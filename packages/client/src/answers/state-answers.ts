@@ -147,8 +147,10 @@ export interface EventAnswer {
         readonly lease: string;
       }
     | undefined;
-  /** With prev_kv=true: present if the key existed, but what it had is no longer kept. That happens only at the oldest revision. */
+  /** With prev_kv=true: present if the key existed, but what it had is no longer kept. That happens only at the oldest revision, or with `previous_withheld`. */
   readonly previousCompacted: boolean | undefined;
+  /** Present beside `previous_compacted` if what the key had is still kept, but this caller may not see old values. */
+  readonly previousWithheld: boolean | undefined;
 }
 export const readEventAnswer: Read<EventAnswer> = objectOf({
   type: ["type", oneOf("put", "delete", "expired", "revoked")],
@@ -181,6 +183,7 @@ export const readEventAnswer: Read<EventAnswer> = objectOf({
     ),
   ],
   previousCompacted: ["previous_compacted", optional(boolean)],
+  previousWithheld: ["previous_withheld", optional(boolean)],
 });
 
 export interface EventsAnswer {

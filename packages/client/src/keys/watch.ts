@@ -32,6 +32,8 @@ export type Change<Value = string> = Pick<EventAnswer, "key" | "keyEncoding"> & 
   readonly previous: WatchedRecord<Value> | undefined;
   /** Present if `previous` was asked for and the key existed, but that record is no longer kept. */
   readonly previousCompacted?: true;
+  /** Present beside `previousCompacted` if that record is kept, but this client may not see old values. */
+  readonly previousWithheld?: true;
 } & (
     | ({ readonly type: "put" } & WatchedRecord<Value>)
     | { readonly type: "delete" | "expired" | "revoked"; readonly value?: undefined }
@@ -108,6 +110,7 @@ async function changeOf<Out>(
   const { key, keyEncoding, type } = event;
   const record = event.record && (await decodeRecord(format, key, event.record));
   const previous = event.previous && (await decodeRecord(format, key, event.previous));
-  const lost = event.previousCompacted === true ? { previousCompacted: true } : {};
+  const withheld = event.previousWithheld === true ? { previousWithheld: true } : {};
+  const lost = event.previousCompacted === true ? { previousCompacted: true, ...withheld } : {};
   return { type, key, keyEncoding, revision, isLast, ...record, previous, ...lost } as Change<Out>;
 }

@@ -43,11 +43,12 @@ export function readableKeys(call: ConsulCall, range: KeyRange): ReadableKeys {
       return { encoded, entries, next: next ?? later?.from, nextBytes, revision };
     },
     openView: () => keyValues.openView(parts[0] ?? range),
-    watch({ revision }, sink) {
+    watch({ records = true, revision }, sink) {
       const [first = { from: range.from, to: keyAfter(range.from) }] = parts;
       const request: PartialWatch = {
         range: { from: first.from, to: (parts.at(-1) ?? first).to },
         revision,
+        records,
         parts,
       };
       return keyValues.watch(request, sink);

@@ -1,10 +1,14 @@
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { ByteWriter } from "@caucus/base";
 import type { MemberApi, NodeStatus } from "@caucus/node";
 import type { LeaderContact } from "@caucus/server";
-import { type ResponseHeaderSchema, WatchResponseSchema } from "../generated/rpc_pb.ts";
+import { ResponseHeaderSchema } from "../generated/rpc_pb.ts";
 
 /** How old the ids in the header of an answer may be. */
 const LOOK_EVERY_MS = 100;
+
+/** The first byte of each field. A header has four numbers, so its length is one byte. */
+const [HEADER, REVISION, RAFT_TERM] = [0x0a, 0x18, 0x20];
 
 export type Header = MessageInitShape<typeof ResponseHeaderSchema>;
 
@@ -21,6 +25,8 @@ export class MemberView {
   readonly #contact: LeaderContact;
   #ids = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
   #encoded: { readonly revision: number; readonly bytes: Uint8Array } | undefined;
+  #encodedIds: Uint8Array | undefined;
+  #revision = 0;
   #lookedAtMs = 0;
   #isCutOff = true;
 
@@ -53,14 +59,31 @@ export class MemberView {
 
   /** An answer of any kind with nothing but its header. Thousands of watches may need the same one. */
   encodedHeader(revision: number): Uint8Array {
-    if (this.#encoded?.revision !== revision || this.#isOld()) {
-      const bytes = toBinary(
-        WatchResponseSchema,
-        create(WatchResponseSchema, { header: this.header(revision) }),
-      );
-      this.#encoded = { revision, bytes };
-    }
+    if (this.#isOld()) this.status();
+    if (this.#encoded?.revision === revision) return this.#encoded.bytes;
+    const { clusterId, memberId, raftTerm } = this.#ids;
+    // The library would take ten times as long.
+    const writer = new ByteWriter();
+    const field = (tag: number, value: number): void => {
+      if (value === 0) return;
+      writer.u8(tag);
+      writer.varint(value);
+    };
+    const ids = { clusterId, memberId };
+    this.#encodedIds ??= toBinary(ResponseHeaderSchema, create(ResponseHeaderSchema, ids));
+    writer.raw(Uint8Array.of(HEADER, 0));
+    writer.raw(this.#encodedIds);
+    field(REVISION, revision);
+    field(RAFT_TERM, Number(raftTerm));
+    const bytes = writer.finish();
+    bytes[1] = bytes.length - 2;
+    this.#encoded = { revision, bytes };
     return this.#encoded.bytes;
+  }
+
+  /** The lower of this revision and the latest one that this member has applied. */
+  applied(revision: number): number {
+    return revision <= this.#revision ? revision : Math.min(revision, this.status().revision);
   }
 
   status(): NodeStatus {
@@ -69,7 +92,9 @@ export class MemberView {
     const clusterId = cluster === undefined ? 0n : shortId(cluster);
     this.#ids = { clusterId, memberId: shortId(key), raftTerm: BigInt(term) };
     this.#lookedAtMs = performance.now();
+    this.#revision = status.revision;
     this.#encoded = undefined;
+    this.#encodedIds = undefined;
     return status;
   }
 

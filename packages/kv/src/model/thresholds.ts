@@ -29,6 +29,24 @@ export interface Thresholds {
   sliceKeys: number;
   eventIndex: EventIndexLimits;
   page: PageLimits;
+  watch: WatchLimits;
+}
+
+/** N370: of how a member reads events for its watches. */
+export interface WatchLimits {
+  /** A step ends with the part that brings it to this many events. */
+  readonly stepEventsMax: number;
+  /** The events of one message have at most so many bytes, unless a single one has more. */
+  readonly messageBytesMax: number;
+  /** A batch of messages ends with the revision that brings it to so many bytes. */
+  readonly batchBytesMax: number;
+  /** Equal watches remember so many parts with their events: for each of them, and at most. */
+  readonly placesPerWatch: number;
+  readonly placesMax: number;
+  /** N371: what each watch of a crowd adds to its round, in ms. A message takes a fraction of it. */
+  readonly paceMsPerWatch: number;
+  /** Default: its share of the memory. */
+  readonly cacheBytes?: number;
 }
 
 /** N360: of the pages in which a member keeps the ranges that are read. */
@@ -76,5 +94,13 @@ export const THRESHOLDS: Thresholds = {
     changesMax: 256,
     patchMax: { keys: 256, bytes: 512 * 1_024 },
     followEventsMax: 1_024,
+  },
+  watch: {
+    stepEventsMax: 512,
+    messageBytesMax: 1_024 * 1_024,
+    batchBytesMax: 48 * 1_024,
+    placesPerWatch: 32,
+    placesMax: 8_192,
+    paceMsPerWatch: 0.125,
   },
 };

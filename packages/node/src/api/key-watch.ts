@@ -13,8 +13,12 @@ export interface WatchRequest {
   readonly puts?: boolean;
   /** Whether to report keys that are deleted, for whatever reason. Default true. */
   readonly deletes?: boolean;
+  /** False for a watch that is only woken: no event has a record then, and none is read. Default true. */
+  readonly records?: boolean;
   /** Whether events have the record that they replaced or deleted. Default false. */
   readonly previous?: boolean;
+  /** Watches with the same number are told one after another, so that their messages leave together. */
+  readonly connection?: number;
 }
 
 /** For a {@link Caller}, which then needs the right only to these parts of the range, and is told of no others. */
@@ -35,6 +39,8 @@ export interface WatchEvent {
   readonly previous: KeyRecord | undefined;
   /** Set if `previous` was asked for and the key existed, but a compaction has removed that record. */
   readonly isPreviousCompacted?: true;
+  /** N108: set beside `isPreviousCompacted` if the record is kept, but the client may not see it. */
+  readonly isPreviousWithheld?: true;
 }
 
 /**
@@ -72,11 +78,22 @@ export type WatchEnd =
  */
 export type SinkState = "ready" | "full" | "declined";
 
+/** How many of the messages a sink has taken, from the first on, and its state after them. */
+export interface Taken {
+  readonly count: number;
+  readonly state: SinkState;
+}
+
 /** Receives what a watch finds. It must not call the watch before it has returned. */
 export interface WatchSink {
   /** H104: the watch ends when a user needs its slot. */
   readonly isOfStranger?: boolean;
   tell(message: WatchMessage): SinkState;
+  /**
+   * Like `tell` for several whole revisions. Watches that are equally far get the same array. If this
+   * returns undefined, they are told one by one.
+   */
+  tellJoined?(messages: readonly RevisionMessage[]): Taken | undefined;
   /** Called at most once, and not after {@link KeyWatch.close}. Nothing follows. */
   end(reason: WatchEnd): void;
 }

@@ -15,14 +15,19 @@ const NO_NEWS_TIMEOUT_MS = 5_000;
 
 /** Creates the watches of a node. They end when the node no longer serves anything. */
 export function createNodeWatches(node: LocalNode): WatchHub {
-  const { clock, config, lifecycle, readers, runtime, slices, state } = node;
+  const { clock, config, lifecycle, runtime, slices, state } = node;
   const hub = new WatchHub({
     state,
-    readers,
     watchesMax: config.watchesMax,
     nowMs: () => clock.monotonicMs(),
     // The node calls the hub while it applies entries, and that must not take longer.
     turn: (work) => runtime.defer(() => slices.run("events", work)),
+    after(delayMs, run) {
+      const stop = runtime.repeat(delayMs, () => {
+        stop();
+        run();
+      });
+    },
     turnMs: () => slices.bulkMs,
   });
   lifecycle.signal.addEventListener("abort", () => {

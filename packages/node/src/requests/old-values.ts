@@ -138,6 +138,10 @@ export class OldValues {
         });
         return "declined";
       },
+      tellJoined: (messages) =>
+        (messages[0]?.revision ?? 0) > start || this.#areShown
+          ? sink.tellJoined?.(messages)
+          : undefined,
       end(reason) {
         isOver = true;
         sink.end(reason);
@@ -155,7 +159,9 @@ export class OldValues {
     if (message.events.some(isOld)) return undefined;
     const events = message.events.map(
       (event): WatchEvent =>
-        event.previous ? { ...event, previous: undefined, isPreviousCompacted: true } : event,
+        event.previous
+          ? { ...event, previous: undefined, isPreviousCompacted: true, isPreviousWithheld: true }
+          : event,
     );
     return { ...message, events };
   }

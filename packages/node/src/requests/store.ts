@@ -396,6 +396,8 @@ function authorizedWatch(
     watch = open(request, {
       isOfStranger: !authorizer.isUser,
       tell: (message) => (hold.stands() ? tell(message) : "declined"),
+      tellJoined: (messages) =>
+        parts === undefined && hold.stands() ? sink.tellJoined?.(messages) : undefined,
       end(reason) {
         hold.release();
         sink.end(reason);

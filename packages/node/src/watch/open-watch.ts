@@ -1,34 +1,43 @@
-import type { SinkState, WatchEnd, WatchMessage, WatchSink } from "../api/key-watch.ts";
-import type { WatchQuery } from "./watch-events.ts";
+import type {
+  RevisionMessage,
+  SinkState,
+  Taken,
+  WatchEnd,
+  WatchMessage,
+  WatchSink,
+} from "../api/key-watch.ts";
+import type { Feed } from "./feed.ts";
+import { type Batch, beginOf, type EventPosition } from "./watch-events.ts";
 
-/** An event of the history: its revision, the part of the revision, and its place in the part. */
-export interface EventPosition {
-  readonly revision: number;
-  readonly part: number;
-  readonly place: number;
-}
+/** A watch begins by reading few parts, because most that begin in the past have missed little. */
+export const FIRST_STRIDE = 2;
 
-export function beginOf(revision: number): EventPosition {
-  return { revision, part: 0, place: 0 };
-}
-
-/** One open watch, as the hub sees it: what it wants, and how far it has come. */
+/** One open watch, as the hub sees it: how far it has come, and what it waits for. */
 export class OpenWatch {
-  readonly query: WatchQuery;
   /** The first event that it may not have been told yet. */
   next: EventPosition;
+  /** How many parts of the history it reads in sequence in one step. 0: it wants few, and asks the index. */
+  stride: number = FIRST_STRIDE;
+  /** Set while it is owed a mark: the revision that this must have, unless the watch has been quiet for long. */
+  mark: number | undefined;
+  /** `idle`: it waits for an event. `parked`: for a deletion. `paced`: for `dueMs`. `active`: for its turn or its sink. */
+  stage: "idle" | "parked" | "paced" | "active" = "active";
+  dueMs = 0;
+  /** When it was last told events. */
+  eventsMs: number = Number.NEGATIVE_INFINITY;
   /** When it was last told anything; monotonic. */
   toldMs: number;
   /** N79: whether the last message has told the client why there is no news. */
   isWarned = false;
-  /** What it has read of the history in sequence, since it was last up to date or used the index. */
-  replayedBytes = 0;
+  readonly feed: Feed;
+  readonly connection: number;
   #isFull = false;
   #isOpen = true;
   readonly #sink: WatchSink;
 
-  constructor(query: WatchQuery, next: EventPosition, sink: WatchSink, nowMs: number) {
-    this.query = query;
+  constructor(feed: Feed, connection: number, next: EventPosition, sink: WatchSink, nowMs: number) {
+    this.feed = feed;
+    this.connection = connection;
     this.next = next;
     this.#sink = sink;
     this.toldMs = nowMs;
@@ -50,6 +59,29 @@ export class OpenWatch {
     this.toldMs = nowMs;
     this.isWarned = message.kind === "waiting";
     return state;
+  }
+
+  /** Tells as much of a batch as the sink takes, and moves on by that much. */
+  tellBatch({ messages, next, stride }: Batch, nowMs: number): void {
+    const { count, state } = this.#offer(messages);
+    this.#isFull = state !== "ready";
+    this.stride = stride;
+    if (count === messages.length) this.next = next;
+    else if (count > 0) this.next = beginOf((messages[count] as RevisionMessage).revision);
+    if (count === 0) return;
+    this.eventsMs = nowMs;
+    this.toldMs = nowMs;
+    this.isWarned = false;
+  }
+
+  #offer(messages: readonly RevisionMessage[]): Taken {
+    const joined = messages.length > 1 ? this.#sink.tellJoined?.(messages) : undefined;
+    if (joined !== undefined) return joined;
+    for (const [at, message] of messages.entries()) {
+      const state = this.#sink.tell(message);
+      if (state !== "ready") return { count: state === "full" ? at + 1 : at, state };
+    }
+    return { count: messages.length, state: "ready" };
   }
 
   resume(): void {

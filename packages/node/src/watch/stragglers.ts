@@ -6,7 +6,7 @@ const GRACE_MS = 500;
 const MESSAGE_MS_MAX = 100;
 
 /**
- * N187: the watches that have only just begun to read alone. That happens to a quick client too: when
+ * N187: the watches that have only just fallen behind. That happens to a quick client too: when
  * its watch is new, a revision is large, or one large message follows another.
  */
 export class Stragglers {

@@ -1,217 +1,187 @@
 /**
- * Follows the latest revisions for all watches that are up to date. Each event is read once, however
- * many of them want it. A watch that can't take an event now, or needs more than one message for a
- * revision, leaves: it goes on from exactly there by itself, and comes back when it has caught up.
+ * Follows the latest revisions once for all watches. It tells them nothing: it notes in each feed
+ * where its events are, and wakes the feeds that have some. The others cost nothing.
  */
 
 import {
-  isWithinReach,
-  type KeyEvent,
+  commonPart,
+  type EventPlace,
+  eventsFrom,
+  type KeyRange,
   type OpenDeletion,
-  openDeletion,
   type RevisionEvents,
   readCounters,
-  readEvents,
   STATE_LEVEL,
+  type StateCounters,
   type StateReader,
+  THRESHOLDS,
 } from "@caucus/kv";
-import { beginOf, type OpenWatch } from "./open-watch.ts";
+import { Feed, nameOf } from "./feed.ts";
 import { RangeIndex } from "./range-index.ts";
-import { isWanted, SharedMessages, type WatchQuery } from "./watch-events.ts";
-
-/** Number of parts of revisions that one step reads. At least 2 (see `#readOn`). */
-const PARTS_MAX = 32;
-
-/** The watches that ask for the same. */
-interface Group {
-  readonly query: WatchQuery;
-  readonly watches: Set<OpenWatch>;
-}
+import { isWanted, type WatchQuery } from "./watch-events.ts";
 
 export interface TailReaderParts {
   readonly state: StateReader;
-  readonly nowMs: () => number;
-  /** Called with each watch that has to go on by itself. */
-  readonly left: (watch: OpenWatch) => void;
+  /** Called with each part that a feed wants. */
+  readonly found: (part: RevisionEvents) => void;
+  /** Called just before the watches of these feeds may read further. */
+  readonly wake: (feeds: ReadonlySet<Feed>) => void;
+}
+
+/** N355: a deletion in slices. Its parts are read as they are written, beside those of later revisions. */
+interface Followed {
+  readonly revision: number;
+  part: number;
+  /** The keys whose events may not have been noted yet. */
+  rest: KeyRange;
+  readonly touched: Set<Feed>;
 }
 
 export class TailReader {
   readonly #parts: TailReaderParts;
-  readonly #groups = new Map<string, Group>();
-  readonly #index = new RangeIndex<Group>();
-  readonly #members = new Map<OpenWatch, Group>();
-  /** Watches that came while a revision was being told. */
-  readonly #arrived = new Set<OpenWatch>();
-  #next: { readonly revision: number; readonly part: number } = { revision: 1, part: 0 };
-  #isTelling = false;
-  #passed = 0;
+  readonly #feeds = new Map<string, Feed>();
+  readonly #index = new RangeIndex<Feed>();
+  /** The feeds to wake at the end of the revision that is being read. */
+  readonly #touched = new Set<Feed>();
+  #next: EventPlace = { revision: 1, part: 0 };
+  #deletion: Followed | undefined;
 
   constructor(parts: TailReaderParts) {
     this.#parts = parts;
   }
 
-  /** Everything up to this revision has been told to the watches here. */
+  /** The events up to this revision have been noted, except for those of {@link barrierOf}. */
   get passed(): number {
-    return this.#passed;
+    return this.#next.revision - 1;
   }
 
-  get size(): number {
-    return this.#members.size;
+  /** The revision of a deletion that may have further events for the query. */
+  barrierOf({ deletes, range }: WatchQuery): number | undefined {
+    const deletion = this.#deletion;
+    return deletes && deletion && commonPart(deletion.rest, range) ? deletion.revision : undefined;
   }
 
-  has(watch: OpenWatch): boolean {
-    return this.#members.has(watch);
+  /** Whether it has read all that the state has of the revisions up to this one. */
+  hasRead(revision: number): boolean {
+    const followed = this.#deletion?.revision;
+    const isOver = followed !== readCounters(this.#parts.state).deletion?.revision;
+    return this.passed >= revision && !(isOver && followed !== undefined && followed <= revision);
   }
 
-  /** Takes a watch that has been told everything up to {@link passed}. */
-  add(watch: OpenWatch): void {
-    if (this.#isTelling || this.#next.part > 0) this.#arrived.add(watch);
-    else if (watch.next.revision <= this.#passed) this.#parts.left(watch);
-    else this.#join(watch);
-  }
-
-  remove(watch: OpenWatch): void {
-    this.#arrived.delete(watch);
-    const group = this.#members.get(watch);
-    if (group === undefined) return;
-    this.#members.delete(watch);
-    group.watches.delete(watch);
-    if (group.watches.size > 0) return;
-    this.#groups.delete(textOf(group.query));
-    this.#index.remove(group.query.range, group);
-  }
-
-  /** Tells what is new, in small steps. Ends when there is nothing new. */
-  *read(): Generator<void> {
-    for (;;) {
-      this.#welcome();
-      const { history, level, revision: latest } = readCounters(this.#parts.state);
-      // Below state level 3, there is no history. When it begins, older positions are compacted.
-      if (level < STATE_LEVEL.history) return;
+  /** Counts one more watch of the query. */
+  join(query: WatchQuery): Feed {
+    if (this.#feeds.size === 0) this.#skipAll(readCounters(this.#parts.state));
+    const name = nameOf(query);
+    let feed = this.#feeds.get(name);
+    if (feed === undefined) {
       const { part, revision } = this.#next;
-      if (revision > latest && part === 0) return;
-      if (this.#members.size === 0) this.#passTo(latest);
-      else if (revision < history.compactedRevision) {
-        // The node has installed a snapshot. Whether a watch can go on depends on what it has seen.
-        for (const watch of [...this.#members.keys()]) this.#dismiss(watch, revision);
-        this.#passTo(latest);
-      } else yield* this.#readOn(latest);
+      feed = new Feed(name, query, part === 0 ? revision : revision + 1);
+      if (part > 0) this.#touched.add(feed);
+      this.#feeds.set(name, feed);
+      this.#index.add(query.range, feed);
     }
+    feed.count(1);
+    return feed;
   }
 
-  *#readOn(latest: number): Generator<void> {
-    const parts = readEvents(this.#parts.state, this.#next, PARTS_MAX);
-    const isAll = parts.length < PARTS_MAX;
-    const deletion = openDeletion(this.#parts.state);
-    for (const [place, part] of parts.entries()) {
-      if (part.revision === deletion?.revision) return this.#passOpen(deletion);
-      const following = parts[place + 1];
-      const isCut = following === undefined && !isAll;
-      // The next step shows whether the revision has more parts.
-      if (isCut && part.part === 0) return;
-      this.#passed = part.revision - 1;
-      if (part.part > 0 || following?.revision === part.revision) {
-        for (const group of this.#choose(part).keys()) this.#dismissAll(group, part.revision);
-        this.#next = { revision: part.revision, part: part.part + 1 };
-      } else {
-        yield* this.#tell(part);
+  leave(feed: Feed): void {
+    feed.count(-1);
+    if (feed.watches > 0) return;
+    this.#feeds.delete(feed.name);
+    this.#index.remove(feed.query.range, feed);
+    this.#touched.delete(feed);
+  }
+
+  /** Reads a little. Returns whether there may be more. */
+  step(): boolean {
+    const counters = readCounters(this.#parts.state);
+    const first = this.#deletion?.revision ?? this.#next.revision;
+    // The history has only just begun, or a snapshot has replaced it.
+    if (this.passed === 0 || first < counters.history.compactedRevision) {
+      this.#skipAll(counters);
+      return false;
+    }
+    const isDeleting = this.#deletion !== undefined && this.#follow(this.#deletion, counters);
+    return this.#readOn(counters) || isDeleting;
+  }
+
+  /** Each watch then finds out by itself what it has missed, and whether that is still kept. */
+  #skipAll({ deletion, level, revision }: StateCounters): void {
+    if (level < STATE_LEVEL.history) return;
+    for (const feed of this.#feeds.values()) {
+      this.#touched.add(feed);
+      feed.forgetBefore(revision + 1);
+    }
+    this.#passTo(revision);
+    this.#deletion = deletion && followed(deletion, deletion.part, deletion.rest.from);
+  }
+
+  #readOn({ deletion, revision: latest }: StateCounters): boolean {
+    if (this.#next.revision > latest) return false;
+    let events = 0;
+    for (const part of eventsFrom(this.#parts.state, this.#next)) {
+      if (part.revision > this.#next.revision) this.#passTo(part.revision - 1);
+      if (part.revision === deletion?.revision) {
+        if (this.#deletion !== undefined) return true;
         this.#passTo(part.revision);
-        this.#welcome();
+        this.#deletion = followed(deletion, 0, deletion.from);
+        return true;
       }
-      yield;
+      this.#note(part, this.#touched);
+      this.#next = { revision: part.revision, part: part.part + 1 };
+      events += part.events.length;
+      if (events >= THRESHOLDS.watch.stepEventsMax) return true;
     }
-    if (isAll) this.#passTo(latest);
+    this.#passTo(latest);
+    return false;
   }
 
-  /** N355: the watches that an open deletion concerns read it by themselves, and the others go on. */
-  #passOpen(deletion: OpenDeletion): void {
-    for (const group of [...this.#groups.values()])
-      if (isWithinReach(deletion, group.query.range)) this.#dismissAll(group, deletion.revision);
-    this.#passTo(deletion.revision);
+  /** Returns whether the state has further parts of the deletion. */
+  #follow(deletion: Followed, counters: StateCounters): boolean {
+    const open = counters.deletion?.revision === deletion.revision ? counters.deletion : undefined;
+    if (open?.part === deletion.part) return false;
+    let events = 0;
+    for (const part of eventsFrom(this.#parts.state, deletion)) {
+      if (part.revision > deletion.revision) break;
+      this.#note(part, deletion.touched);
+      deletion.part = part.part + 1;
+      events += part.events.length;
+      if (deletion.part === open?.part) break;
+      if (events >= THRESHOLDS.watch.stepEventsMax) return true;
+    }
+    this.#wakeAll(deletion.touched);
+    if (open === undefined) this.#deletion = undefined;
+    else deletion.rest = open.rest;
+    return false;
   }
 
-  /** Tells a revision that has one part. */
-  *#tell(part: RevisionEvents): Generator<void> {
-    const { nowMs, state } = this.#parts;
-    const { revision } = part;
-    const chosen = [...this.#choose(part)];
-    if (chosen.length === 0) return;
-    if (revision < readCounters(state).history.compactedRevision) {
-      for (const [group] of chosen) this.#dismissAll(group, revision);
-      return;
+  #note(part: RevisionEvents, touched: Set<Feed>): void {
+    const feeds = new Set<Feed>();
+    for (const event of part.events) {
+      for (const feed of this.#index.find(event.key))
+        if (!feeds.has(feed) && isWanted(feed.query, event)) feeds.add(feed);
     }
-    const messages = new SharedMessages(state, part);
-    const told = chosen.map(
-      ([group, events]) => [group, messages.get(events, group.query.previous)] as const,
-    );
-    this.#isTelling = true;
-    for (const [{ watches }, message] of told) {
-      for (const watch of watches) {
-        if (watch.next.revision > revision) continue;
-        const isTold =
-          message !== undefined && !watch.isFull && watch.tell(message, nowMs()) !== "declined";
-        if (isTold) watch.next = beginOf(revision + 1);
-        else this.#dismiss(watch, revision);
-        yield;
-      }
+    if (feeds.size === 0) return;
+    this.#parts.found(part);
+    const place = { revision: part.revision, part: part.part };
+    for (const feed of feeds) {
+      feed.note(place);
+      touched.add(feed);
     }
-    this.#isTelling = false;
-  }
-
-  #choose({ events }: RevisionEvents): ReadonlyMap<Group, readonly KeyEvent[]> {
-    const chosen = new Map<Group, KeyEvent[]>();
-    for (const event of events) {
-      for (const group of this.#index.find(event.key)) {
-        if (!isWanted(group.query, event)) continue;
-        const known = chosen.get(group);
-        if (known === undefined) chosen.set(group, [event]);
-        else known.push(event);
-      }
-    }
-    return chosen;
   }
 
   #passTo(revision: number): void {
-    this.#passed = revision;
+    this.#wakeAll(this.#touched);
     this.#next = { revision: revision + 1, part: 0 };
   }
 
-  #welcome(): void {
-    if (this.#next.part > 0) return;
-    for (const watch of this.#arrived) {
-      this.#arrived.delete(watch);
-      this.add(watch);
-    }
-  }
-
-  #join(watch: OpenWatch): void {
-    const text = textOf(watch.query);
-    let group = this.#groups.get(text);
-    if (group === undefined) {
-      group = { query: watch.query, watches: new Set() };
-      this.#groups.set(text, group);
-      this.#index.add(group.query.range, group);
-    }
-    group.watches.add(watch);
-    this.#members.set(watch, group);
-  }
-
-  #dismissAll({ watches }: Group, revision: number): void {
-    for (const watch of [...watches]) {
-      if (watch.next.revision <= revision) this.#dismiss(watch, revision);
-    }
-  }
-
-  /** Every watch here has been told everything before `revision`. */
-  #dismiss(watch: OpenWatch, revision: number): void {
-    this.remove(watch);
-    if (watch.next.revision < revision) watch.next = beginOf(revision);
-    this.#parts.left(watch);
+  #wakeAll(feeds: Set<Feed>): void {
+    if (feeds.size === 0) return;
+    this.#parts.wake(feeds);
+    feeds.clear();
   }
 }
 
-function textOf({ deletes, previous, puts, range }: WatchQuery): string {
-  const { from, to } = range;
-  const [begin, end] = [from, to].map((key) => key && Buffer.from(key).toString("base64"));
-  return [begin, end ?? "-", puts, deletes, previous].join();
+function followed({ rest, revision }: OpenDeletion, part: number, from: Uint8Array): Followed {
+  return { revision, part, rest: { from, to: rest.to }, touched: new Set() };
 }

@@ -35,6 +35,7 @@ class Bench {
     state: { get: (key) => this.state.get(key), scan: (range) => this.state.scan(range) },
     nowMs: () => this.nowMs,
     turn: (work) => void this.#turns.push(work),
+    after: () => assert.fail("there is no crowd"),
     watchesMax: 3,
   });
 

@@ -1,43 +1,54 @@
 /**
  * All watches of one node. Every watch is fed from the history of the node's own state, so a change
  * of leader, a snapshot that was installed or a slow client need no rules of their own
- * (docs/design/state.md).
+ * (docs/design/watches.md).
  *
  * N75: a watch gets each event that it asked for once, in order, and all events of a revision
  * together.
  * N76: a mark comes after every event up to its revision, and none of them follows.
  * N77: a watch whose next events are no longer kept ends, and learns the oldest revision.
+ * N370: what several watches want is read once.
  * N78: watches share a small part of the node's time. One whose client does not read costs nothing.
  */
 
 import { CaucusError } from "@caucus/base";
 import {
+  compareBytes,
   currentRevision,
   deletionIn,
   EventIndex,
   type KeyRange,
   readAppliedPosition,
+  readCounters,
   readStateLevel,
   STATE_LEVEL,
   type StateReader,
+  THRESHOLDS,
 } from "@caucus/kv";
 import type { KeyWatch, WatchEnd, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import type { WatchCounts } from "../api/node-metrics.ts";
-import type { Readers } from "../runtime/readers.ts";
-import { HistoryReader, type ReadOutcome } from "./history-reader.ts";
-import { beginOf, OpenWatch } from "./open-watch.ts";
-import { Replays } from "./replays.ts";
+import { BatchReader } from "./batch-reader.ts";
+import type { Feed } from "./feed.ts";
+import { Heap } from "./heap.ts";
+import { OpenWatch } from "./open-watch.ts";
 import { Stragglers } from "./stragglers.ts";
 import { TailReader } from "./tail-reader.ts";
+import { beginOf } from "./watch-events.ts";
 
 /** A watch that was told nothing for this long gets a mark, in ms. */
 const QUIET_MS = 10_000;
 
-/** The default time per turn of the event loop, in ms. Watches that are up to date are served first. */
+/** The default time per turn of the event loop, in ms. */
 const TURN_MS = 4;
 
 /** An unused index is kept for longer than the 10 minutes after which a blocking query comes again. */
 const INDEX_KEPT_MS = 660_000;
+
+/** N371: the longest that a watch waits for further events, however large its crowd is. */
+const PACE_MS_MAX = 100;
+
+/** What no watch has read for so long, or twice as long, leaves the cache. */
+const CACHE_KEPT_MS = 5_000;
 
 export interface WatchHubParts {
   readonly state: StateReader;
@@ -45,45 +56,60 @@ export interface WatchHubParts {
   readonly nowMs: () => number;
   /** Runs `work` soon, but not within this call, when it is the turn of the watches. */
   readonly turn: (work: () => void) => void;
+  /** Calls `run` once, after about so many ms. */
+  readonly after: (delayMs: number, run: () => void) => void;
   /** For how long that work may run now, in ms. */
   readonly turnMs?: () => number;
   readonly watchesMax: number;
-  readonly readers?: Readers | undefined;
 }
 
 export class WatchHub {
   readonly #parts: WatchHubParts;
-  readonly #tip: TailReader;
+  readonly #tail: TailReader;
   readonly #open = new Set<OpenWatch>();
   readonly #ofStrangers = new Set<OpenWatch>();
   /** Watches that began "now" when the node had no state yet. */
   readonly #unplaced = new Set<OpenWatch>();
+  /** Watches that have been told all that there is for them. Their positions move only when they wake. */
+  readonly #idle = new Map<Feed, Set<OpenWatch>>();
+  /** Idle watches that are owed a mark at a revision which is still to come. */
+  readonly #early = new Heap<OpenWatch>((one, other) => markedAt(one) < markedAt(other));
+  /** N355: watches that stand before a deletion, in the order in which it passes their ranges. */
+  readonly #parked = new Heap<OpenWatch>(isPassedEarlier);
+  /** Watches that keep up, and have something to be told. No long read comes before their turns. */
+  readonly #woken = new Set<OpenWatch>();
+  /** N371: the same for those of a crowd. Each connection gets all its messages of a round together. */
+  readonly #paced = new Heap<OpenWatch>(
+    (one, other) => (one.dueMs - other.dueMs || one.connection - other.connection) < 0,
+  );
   /** Watches that are behind and can take more, in the order of their turns. */
   readonly #behind = new Set<OpenWatch>();
-  /** N355: watches that stand before an open deletion, until it has passed their range. */
-  readonly #parked = new Set<OpenWatch>();
-  /** Watches that get a mark as soon as they have reached the given revision. */
-  readonly #marks = new Map<OpenWatch, number>();
   readonly #stragglers = new Stragglers();
-  readonly #replays: Replays;
-  #telling: Generator<void> | undefined;
-  #reading: { readonly watch: OpenWatch; readonly steps: Generator<void, ReadOutcome> } | undefined;
+  #reader: BatchReader;
+  #reading: { readonly watch: OpenWatch; readonly steps: Generator<void> } | undefined;
   #index: EventIndex | undefined;
   #indexUsedMs = 0;
+  #agedMs = 0;
+  #alarmMs: number = Number.POSITIVE_INFINITY;
   #isScheduled = false;
   #obstacle: string | undefined;
   #error: CaucusError | undefined;
 
   constructor(parts: WatchHubParts) {
-    const { nowMs, state } = parts;
+    const { state } = parts;
     this.#parts = parts;
-    this.#tip = new TailReader({ state, nowMs, left: (watch) => this.#fallBehind(watch) });
-    const upTo = (watch: OpenWatch): number => this.#upTo(watch);
-    this.#replays = new Replays({ ...parts, upTo, loaded: (watch) => this.#goOn(watch) });
+    this.#reader = new BatchReader(state, 0, this.#useIndex);
+    this.#tail = new TailReader({
+      state,
+      found: (part) => this.#reader.cache.keep(part),
+      wake: (feeds) => this.#wakeFeeds(feeds),
+    });
   }
 
   counts(): WatchCounts {
-    return { open: this.#open.size, behind: this.#open.size - this.#tip.size };
+    let upToDate = this.#woken.size + this.#paced.size;
+    for (const { size } of this.#idle.values()) upToDate += size;
+    return { open: this.#open.size, behind: this.#open.size - upToDate };
   }
 
   /**
@@ -99,45 +125,44 @@ export class WatchHub {
       if (oldest === undefined || sink.isOfStranger === true) throw error;
       this.#close(oldest, { kind: "failed", error });
     }
-    const { deletes = true, previous = false, puts = true, range, revision } = request;
+    const { deletes = true, previous = false, puts = true, records = true } = request;
+    const { connection = 0, range, revision } = request;
     const next = beginOf(revision ?? currentRevision(state) + 1);
-    const watch = new OpenWatch({ range, puts, deletes, previous }, next, sink, nowMs());
+    const feed = this.#tail.join({ range, puts, deletes, records, previous });
+    const watch = new OpenWatch(feed, connection, next, sink, nowMs());
     this.#open.add(watch);
     if (sink.isOfStranger === true) this.#ofStrangers.add(watch);
-    const isPlaced = revision !== undefined || this.#hasState();
+    const isPlaced = revision !== undefined || this.#tail.passed > 0 || this.#hasState();
     if (!isPlaced) this.#unplaced.add(watch);
-    // In a long queue, a watch would fall behind, and read alone what all others have skipped. Only a
-    // reader with watches is up to date itself.
-    else if (next.revision > currentRevision(state) && this.#tip.size > 0) this.#tip.add(watch);
-    else this.#fallBehind(watch);
+    if (!this.#rest(watch)) this.#fallBehind(watch);
     return {
       position: isPlaced ? next.revision - 1 : undefined,
       resume: () => this.#resume(watch),
       mark: () => this.#askForMark(watch, currentRevision(state)),
       close: () => this.#close(watch, undefined),
-      awaitsDeletion: () => this.#barrierOf(watch) !== undefined,
+      awaitsDeletion: () =>
+        deletes && watch.next.revision <= (deletionIn(state, range)?.revision ?? 0),
     };
   }
 
   /** Call when the state has changed. */
   changed(): void {
     if (this.#open.size > 0) this.#schedule();
-    for (const watch of this.#parked) {
-      if (this.#barrierOf(watch) === watch.next.revision) continue;
-      this.#parked.delete(watch);
-      this.#fallBehind(watch);
-    }
   }
 
   /**
    * N187: whether the watches that keep up have been told all that a compaction up to
-   * `revision` would take away. The shared reader waits for no client, so this soon holds.
+   * `revision` would take away. They wait for no client, so this soon holds.
    */
   mayCompact(revision: number): boolean {
     const { nowMs, state } = this.#parts;
     if (this.#open.size === 0 || readStateLevel(state) < STATE_LEVEL.history) return true;
     const needed = Math.min(revision, currentRevision(state));
-    if (this.#tip.passed >= needed) return !this.#stragglers.need(needed, nowMs());
+    const isUntold = ({ next }: OpenWatch): boolean => next.revision <= needed;
+    for (const watch of this.#paced.filter(isUntold)) this.#wake(watch);
+    const isTold =
+      this.#tail.hasRead(needed) && !this.#isUnparked() && ![...this.#woken].some(isUntold);
+    if (isTold) return !this.#stragglers.need(needed, nowMs());
     this.#schedule();
     return false;
   }
@@ -148,19 +173,25 @@ export class WatchHub {
    */
   beat(obstacle: string | undefined): void {
     const isNew = obstacle !== undefined && this.#obstacle === undefined;
-    this.#obstacle = obstacle;
-    if (this.#parts.nowMs() - this.#indexUsedMs > INDEX_KEPT_MS) this.#index = undefined;
+    const isOver = obstacle === undefined && this.#obstacle !== undefined;
     const nowMs = this.#parts.nowMs();
+    this.#obstacle = obstacle;
+    if (nowMs - this.#indexUsedMs > INDEX_KEPT_MS) this.#index = undefined;
+    if (nowMs - this.#agedMs >= CACHE_KEPT_MS) {
+      this.#agedMs = nowMs;
+      this.#reader.cache.age();
+    }
     for (const watch of this.#open) {
       if (isNew) watch.isWarned = false;
-      if (this.#isDue(watch, nowMs)) this.#askForMark(watch, 0);
+      const isOwed = isOver && watch.mark !== undefined;
+      if (isOwed || this.#isDue(watch, nowMs)) this.#askForMark(watch, 0);
     }
   }
 
   /** Ends the watches whose range `isMeant` selects. */
   end(error: CaucusError, isMeant: (range: KeyRange) => boolean): void {
     for (const watch of this.#open) {
-      if (isMeant(watch.query.range)) this.#close(watch, { kind: "failed", error });
+      if (isMeant(watch.feed.query.range)) this.#close(watch, { kind: "failed", error });
     }
   }
 
@@ -174,56 +205,108 @@ export class WatchHub {
     return readAppliedPosition(this.#parts.state).index > 0;
   }
 
-  /** The revision of the open deletion, if the watch wants events of it that are not written yet. */
-  #barrierOf({ next, query }: OpenWatch): number | undefined {
-    const revision = deletionIn(this.#parts.state, query.range)?.revision;
-    return query.deletes && revision !== undefined && next.revision <= revision
-      ? revision
-      : undefined;
-  }
-
-  /** The last revision that a watch may read by itself. */
-  #upTo(watch: OpenWatch): number {
-    return Math.min(this.#tip.passed, (this.#barrierOf(watch) ?? Number.POSITIVE_INFINITY) - 1);
+  /** The last revision that a watch may be told now. */
+  #upTo({ feed, next }: OpenWatch): number {
+    const barrier = this.#tail.barrierOf(feed.query);
+    return barrier !== undefined && next.revision <= barrier ? barrier - 1 : this.#tail.passed;
   }
 
   #close(watch: OpenWatch, reason: WatchEnd | undefined): void {
-    this.#open.delete(watch);
+    if (!this.#open.delete(watch)) return;
+    this.#activate(watch);
     this.#ofStrangers.delete(watch);
     this.#unplaced.delete(watch);
+    this.#woken.delete(watch);
     this.#behind.delete(watch);
-    this.#parked.delete(watch);
-    this.#marks.delete(watch);
     this.#stragglers.delete(watch);
-    this.#replays.delete(watch);
-    this.#tip.remove(watch);
+    this.#tail.leave(watch.feed);
+    if (watch.feed.watches === 0) this.#idle.delete(watch.feed);
     if (this.#reading?.watch === watch) this.#reading = undefined;
     watch.close(reason);
+  }
+
+  /** Lets a watch wait at no cost. Returns false if it has more to be told. */
+  #rest(watch: OpenWatch): boolean {
+    const { feed } = watch;
+    if (watch.next.revision <= this.#upTo(watch)) return false;
+    this.#stragglers.delete(watch);
+    if (this.#tail.barrierOf(feed.query) === watch.next.revision) {
+      watch.stage = "parked";
+      this.#parked.add(watch);
+      return true;
+    }
+    watch.stage = "idle";
+    const idle = this.#idle.get(feed);
+    if (idle === undefined) this.#idle.set(feed, new Set([watch]));
+    else idle.add(watch);
+    if (watch.mark !== undefined && markedAt(watch) > this.#tail.passed) this.#early.add(watch);
+    return true;
+  }
+
+  #activate(watch: OpenWatch): void {
+    if (watch.stage === "parked") this.#parked.delete(watch);
+    else if (watch.stage === "paced") this.#paced.delete(watch);
+    else if (watch.stage === "idle") {
+      this.#idle.get(watch.feed)?.delete(watch);
+      this.#early.delete(watch);
+      const upTo = this.#upTo(watch);
+      if (watch.next.revision <= upTo) watch.next = beginOf(upTo + 1);
+    }
+    watch.stage = "active";
+  }
+
+  #wake(watch: OpenWatch): void {
+    if (watch.stage === "active") return;
+    this.#activate(watch);
+    if (watch.isFull) this.#fallBehind(watch);
+    else this.#woken.add(watch);
+  }
+
+  /**
+   * N371: a crowd costs the node and its clients far less if each message has several revisions. So it is told in
+   * rounds, which are the longer the larger it is. A watch that has had no event in the last round does not wait.
+   */
+  #wakeFeeds(feeds: ReadonlySet<Feed>): void {
+    let crowd = 0;
+    for (const { watches } of feeds) crowd += watches;
+    const roundMs = Math.min(Math.floor(crowd * THRESHOLDS.watch.paceMsPerWatch), PACE_MS_MAX);
+    for (const feed of feeds) {
+      for (const watch of this.#idle.get(feed) ?? []) {
+        if (roundMs === 0 || watch.isFull) this.#wake(watch);
+        else {
+          this.#activate(watch);
+          watch.stage = "paced";
+          watch.dueMs = Math.max(0, Math.floor(watch.eventsMs / roundMs + 1) * roundMs);
+          this.#paced.add(watch);
+        }
+      }
+    }
+  }
+
+  /** Its turn comes once its sink can take more. */
+  #fallBehind(watch: OpenWatch): void {
+    this.#stragglers.add(watch, this.#parts.nowMs());
+    if (watch.isFull) return;
+    this.#behind.add(watch);
+    this.#schedule();
   }
 
   #resume(watch: OpenWatch): void {
     if (!watch.isOpen || !watch.isFull) return;
     watch.resume();
-    if (this.#tip.has(watch) || this.#parked.has(watch)) {
-      if (this.#marks.has(watch)) this.#schedule();
-    } else this.#goOn(watch);
-  }
-
-  #fallBehind(watch: OpenWatch): void {
-    this.#stragglers.add(watch, this.#parts.nowMs());
-    this.#goOn(watch);
-  }
-
-  /** Lets a watch go on by itself, unless its sink is full: `resume` then calls this again. */
-  #goOn(watch: OpenWatch): void {
-    if (watch.isFull || this.#unplaced.has(watch)) return;
-    this.#behind.add(watch);
+    if (watch.stage === "active") this.#behind.add(watch);
+    else if (watch.mark !== undefined) this.#wake(watch);
+    else return;
     this.#schedule();
   }
 
   #askForMark(watch: OpenWatch, revision: number): void {
     if (!watch.isOpen) return;
-    this.#marks.set(watch, Math.max(revision, this.#marks.get(watch) ?? 0));
+    // It must leave the heap before its place there changes.
+    this.#early.delete(watch);
+    watch.mark = Math.max(revision, watch.mark ?? 0);
+    if (watch.isFull) return;
+    this.#wake(watch);
     this.#schedule();
   }
 
@@ -242,62 +325,110 @@ export class WatchHub {
   }
 
   #work(): void {
-    const { nowMs } = this.#parts;
-    const beginMs = nowMs();
+    const { nowMs, state } = this.#parts;
+    if (this.#open.size === 0) return;
     const turnMs = this.#parts.turnMs?.() ?? TURN_MS;
+    const endMs = nowMs() + turnMs;
+    // No kind of work starves the next: each has at least half a turn.
+    const hasMore = (step: () => boolean): boolean => {
+      const untilMs = Math.max(endMs, nowMs() + turnMs / 2);
+      while (step()) if (nowMs() >= untilMs) return true;
+      return false;
+    };
+    const { compactedRevision } = readCounters(state).history;
+    if (compactedRevision !== this.#reader.compactedRevision)
+      this.#reader = new BatchReader(state, compactedRevision, this.#useIndex);
     if (this.#unplaced.size > 0 && this.#hasState()) this.#placeAll();
-    this.#telling ??= this.#tip.read();
-    do {
-      if (this.#telling.next().done) this.#telling = undefined;
-    } while (this.#telling !== undefined && nowMs() < beginMs + turnMs);
-    while (this.#readNext() && nowMs() < beginMs + turnMs);
-    this.#giveMarks(beginMs + 2 * TURN_MS);
-    if (this.#telling !== undefined || this.#reading !== undefined || this.#behind.size > 0) {
+    const left = [
+      hasMore(() => this.#tail.step()),
+      hasMore(() => this.#serveWoken()),
+      hasMore(() => this.#serveBehind()),
+    ];
+    if (left.includes(true)) this.#schedule();
+    else this.#setAlarm(this.#paced.first?.dueMs ?? Number.POSITIVE_INFINITY);
+  }
+
+  #setAlarm(dueMs: number): void {
+    if (dueMs >= this.#alarmMs) return;
+    this.#alarmMs = dueMs;
+    this.#parts.after(Math.max(1, Math.ceil(dueMs - this.#parts.nowMs())), () => {
+      if (this.#alarmMs === dueMs) this.#alarmMs = Number.POSITIVE_INFINITY;
       this.#schedule();
-    }
+    });
   }
 
   #placeAll(): void {
     const next = beginOf(currentRevision(this.#parts.state) + 1);
     for (const watch of this.#unplaced) {
       this.#unplaced.delete(watch);
+      this.#wake(watch);
       watch.next = next;
-      this.#goOn(watch);
     }
   }
 
-  /** Reads a little for the watch whose turn it is. Returns false if there is none. */
-  #readNext(): boolean {
+  /** Whether the deletion has passed the first watch that waits for it. */
+  #isUnparked(): boolean {
+    const { first } = this.#parked;
+    return first !== undefined && first.next.revision <= this.#upTo(first);
+  }
+
+  /** A watch whose wait is over: for a deletion, for the revision of its mark, or for its round. */
+  #dueWatch(): OpenWatch | undefined {
+    if (this.#isUnparked()) return this.#parked.first;
+    const [early, paced] = [this.#early.first, this.#paced.first];
+    if (early && markedAt(early) <= this.#tail.passed) return early;
+    return paced && paced.dueMs <= this.#parts.nowMs() ? paced : undefined;
+  }
+
+  /** Takes one step. Returns false if there is none. */
+  #serveWoken(): boolean {
+    const due = this.#dueWatch();
+    if (due !== undefined) this.#wake(due);
+    const [watch] = this.#woken;
+    if (watch === undefined) return due !== undefined;
+    this.#woken.delete(watch);
+    // What the first step has read of a large revision is in the cache when the watch begins again.
+    const isDone = this.#serve(watch).next().done === true;
+    if (!watch.isOpen || this.#rest(watch)) return true;
+    if (isDone && !watch.isFull) this.#woken.add(watch);
+    else this.#fallBehind(watch);
+    return true;
+  }
+
+  /** Takes one step. Returns false if there is none. */
+  #serveBehind(): boolean {
     if (this.#reading === undefined) {
       const [watch] = this.#behind;
       if (watch === undefined) return false;
       this.#behind.delete(watch);
-      const reader = new HistoryReader(this.#parts.state, watch, this.#parts.nowMs, this.#useIndex);
-      const steps = this.#replays.read(watch) ?? reader.read(() => this.#upTo(watch));
-      this.#reading = { watch, steps };
+      this.#reading = { watch, steps: this.#serve(watch) };
     }
     const { steps, watch } = this.#reading;
-    const step = steps.next();
-    if (step.done !== true) return true;
+    if (steps.next().done !== true) return true;
     this.#reading = undefined;
-    const outcome = step.value;
-    switch (outcome.kind) {
-      case "reached":
-        watch.replayedBytes = 0;
-        this.#stragglers.delete(watch);
-        if (this.#barrierOf(watch) === watch.next.revision) this.#parked.add(watch);
-        else this.#tip.add(watch);
-        break;
-      case "interrupted":
-        this.#behind.add(watch);
-        break;
-      case "compacted":
-        this.#close(watch, outcome);
-        break;
-      default:
-        break;
-    }
+    if (watch.isOpen && !this.#rest(watch) && !watch.isFull) this.#behind.add(watch);
     return true;
+  }
+
+  /** Tells a watch its next batch, and the mark that it is owed. */
+  *#serve(watch: OpenWatch): Generator<void> {
+    const { nowMs, state } = this.#parts;
+    const { feed, mark = 0 } = watch;
+    const last = this.#upTo(watch);
+    watch.next = feed.skip(watch.next, last);
+    // A sink that each batch fills would otherwise never have room for the mark.
+    if (mark > 0 && mark < watch.next.revision && watch.next.revision <= last)
+      this.#giveMark(watch);
+    if (watch.next.revision <= last && !watch.isFull) {
+      const batch = yield* this.#reader.read(watch, last);
+      if (batch === undefined) {
+        const oldest = readCounters(state).history.compactedRevision;
+        return this.#close(watch, { kind: "compacted", oldest });
+      }
+      watch.tellBatch(batch, nowMs());
+      watch.next = feed.skip(watch.next, last);
+    }
+    if (!watch.isFull) this.#giveMark(watch);
   }
 
   readonly #useIndex = (): EventIndex => {
@@ -306,39 +437,38 @@ export class WatchHub {
     return this.#index;
   };
 
-  #giveMarks(endMs: number): void {
-    const { nowMs, state } = this.#parts;
-    const latest = currentRevision(state);
-    for (const [watch, revision] of this.#marks) {
-      if (!watch.isFull) this.#giveMark(watch, revision, latest);
-      if (nowMs() < endMs) continue;
-      this.#schedule();
-      return;
-    }
-  }
-
   #isDue({ isWarned, toldMs }: OpenWatch, nowMs: number): boolean {
     return toldMs <= nowMs - QUIET_MS || (this.#obstacle !== undefined && !isWarned);
   }
 
-  /** `wanted`: the revision that the mark must have, unless the watch has been quiet for long. */
-  #giveMark(watch: OpenWatch, wanted: number, latest: number): void {
+  #giveMark(watch: OpenWatch): void {
+    const wanted = watch.mark;
+    if (wanted === undefined) return;
     const nowMs = this.#parts.nowMs();
     const isDue = this.#isDue(watch, nowMs);
-    const own = watch.next.revision - 1;
-    const revision = this.#tip.has(watch) ? Math.max(own, this.#tip.passed) : own;
+    const revision = watch.next.revision - 1;
     const reason = this.#unplaced.has(watch)
       ? "this node has no state yet"
-      : (this.#obstacle ?? whyTooEarly(revision + 1, latest));
+      : (this.#obstacle ?? whyTooEarly(revision + 1, currentRevision(this.#parts.state)));
     if (reason !== undefined) {
       if (!isDue) return;
       watch.tell({ kind: "waiting", reason }, nowMs);
-      if (wanted === 0) this.#marks.delete(watch);
+      if (wanted === 0) watch.mark = undefined;
     } else if (revision >= wanted || isDue) {
       const isTaken = watch.tell({ kind: "mark", revision }, nowMs) !== "declined";
-      if (isTaken && revision >= wanted) this.#marks.delete(watch);
+      if (isTaken && revision >= wanted) watch.mark = undefined;
     }
   }
+}
+
+function markedAt({ mark = 0, next }: OpenWatch): number {
+  return Math.max(mark, next.revision - 1);
+}
+
+function isPassedEarlier(one: OpenWatch, other: OpenWatch): boolean {
+  const [end, otherEnd] = [one.feed.query.range.to, other.feed.query.range.to];
+  if (one.next.revision !== other.next.revision) return one.next.revision < other.next.revision;
+  return end !== undefined && (otherEnd === undefined || compareBytes(end, otherEnd) < 0);
 }
 
 /** Nobody can say yet that a watch which begins far ahead has missed nothing. */

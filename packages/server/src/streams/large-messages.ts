@@ -3,6 +3,8 @@ import { Semaphore } from "@caucus/base";
 import type { MemoryBudget } from "../memory/memory-budget.ts";
 import { Reservation } from "../memory/reservation.ts";
 
+let lastId = 0;
+
 /** A watch that waits to send a large message. */
 export interface WaitingWatch {
   /** It then tries again, unless it has ended. */
@@ -15,14 +17,28 @@ export interface WaitingWatch {
  * client that does not read costs the memory of one message.
  */
 export class LargeMessages {
+  /** Tells the connection from others. */
+  readonly id: number = ++lastId;
   readonly #turn = new Semaphore<WaitingWatch>(1);
   /** For the message that is being sent, or else for that of the watch whose turn it is. */
   readonly #reservation: Reservation;
+  readonly #connection: Socket;
+  readonly #budget: MemoryBudget;
   #sender: WaitingWatch | undefined;
   #lacksMemory = false;
 
   constructor(connection: Socket, budget: MemoryBudget) {
     this.#reservation = new Reservation(budget, connection);
+    this.#connection = connection;
+    this.#budget = budget;
+  }
+
+  /** Memory for a message that could be shorter, if there is some to spare. Such a message needs no turn. */
+  borrow(bytes: number): Reservation | undefined {
+    const reservation = new Reservation(this.#budget, this.#connection);
+    if (!reservation.tryBorrow(bytes)) return undefined;
+    reservation.send(bytes);
+    return reservation;
   }
 
   /**

@@ -18,7 +18,7 @@ export function waitForChange(
       resolve();
     };
     const watch = keyValues.watch(
-      { range, revision: revision + 1 },
+      { range, revision: revision + 1, records: false },
       {
         tell({ kind }) {
           if (kind !== "events") return "ready";
@@ -50,7 +50,7 @@ export async function hasChanged(
   let watch: KeyWatch | undefined;
   return await new Promise<boolean>((resolve) => {
     watch = keyValues.watch(
-      { range, revision: after + 1 },
+      { range, revision: after + 1, records: false },
       {
         tell(message) {
           resolve(message.kind !== "mark" || message.revision < until);

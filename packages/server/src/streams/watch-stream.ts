@@ -1,17 +1,20 @@
 import type {
   KeyValues,
   KeyWatch,
+  RevisionMessage,
   SinkState,
+  Taken,
   WatchEnd,
   WatchMessage,
   WatchRequest,
   WatchSink,
 } from "@caucus/node";
 import type { RequestContext } from "../context/request-context.ts";
+import { type Encode, JoinedMessages, SMALL_MESSAGE_BYTES } from "./joined-messages.ts";
 import type { LargeMessages } from "./large-messages.ts";
 
-/** Up to this size, messages are not counted: the number of watches already bounds their total. */
-export const SMALL_MESSAGE_BYTES: number = 16 * 1_024;
+/** What a watch may join without a budget while its connection is busy. All watches of a connection may add as much. */
+const BUSY_JOINED_BYTES = 1_024;
 
 /** How a protocol brings the messages of one watch to its client. */
 export interface WatchOutlet {
@@ -23,9 +26,14 @@ export interface WatchOutlet {
   mustWait?(resume: () => void, message: WatchMessage): boolean;
   /** Whether much is waiting for the client already. */
   isBusy(): boolean;
-  encode(message: WatchMessage): Buffer;
+  /** Watches with the same function share what is joined. */
+  readonly encode: Encode;
   /** Calls `taken` when the connection has taken the bytes or has closed, never within this call. */
   send(message: WatchMessage, bytes: Buffer, taken: (() => void) | undefined): void;
+  /** Like `send`, for several revisions. */
+  sendJoined(joined: JoinedMessages, taken: (() => void) | undefined): void;
+  /** The last revision that may be joined to earlier ones now. Default: any. */
+  lastJoined?(): number;
   /** The watch has ended by itself. */
   end(reason: WatchEnd): void;
 }
@@ -56,7 +64,7 @@ export class WatchStream implements WatchSink {
   ) {
     this.#large = large;
     this.#outlet = outlet;
-    this.watch = keyValues.watch(request, this);
+    this.watch = keyValues.watch({ ...request, connection: large.id }, this);
   }
 
   measure(meter: WatchMeter): void {
@@ -65,10 +73,7 @@ export class WatchStream implements WatchSink {
   }
 
   tell(message: WatchMessage): SinkState {
-    if (this.#outlet.mustWait?.(() => this.resume(), message) === true) {
-      this.#large.leave(this);
-      return "declined";
-    }
+    if (this.#mustWait(message)) return "declined";
     const bytes = this.#outlet.encode(message);
     if (bytes.length > SMALL_MESSAGE_BYTES) {
       if (!this.#large.begin(this, bytes.length)) return "declined";
@@ -86,6 +91,28 @@ export class WatchStream implements WatchSink {
     return isBusy ? "full" : "ready";
   }
 
+  /** H56: it never waits for memory, but joins less. */
+  tellJoined(messages: readonly RevisionMessage[]): Taken | undefined {
+    const outlet = this.#outlet;
+    const last = outlet.lastJoined?.() ?? Number.POSITIVE_INFINITY;
+    const wanted = JoinedMessages.of(messages, outlet.encode).upToRevision(last);
+    if (wanted.pieces.length < 2) return undefined;
+    if (this.#mustWait(messages[0] as RevisionMessage)) return { count: 0, state: "declined" };
+    const isBusy = outlet.isBusy();
+    const freeBytes = isBusy ? BUSY_JOINED_BYTES : SMALL_MESSAGE_BYTES;
+    const borrowed = wanted.bytes > freeBytes ? this.#large.borrow(wanted.bytes) : undefined;
+    const joined = borrowed === undefined ? wanted.upToBytes(freeBytes) : wanted;
+    if (joined.pieces.length === 0) return undefined;
+    this.#large.leave(this);
+    this.#meter?.sent(joined.bytes);
+    const taken = (): void => {
+      borrowed?.close();
+      if (isBusy) this.resume();
+    };
+    outlet.sendJoined(joined, isBusy || borrowed !== undefined ? taken : undefined);
+    return { count: joined.pieces.length, state: isBusy ? "full" : "ready" };
+  }
+
   end(reason: WatchEnd): void {
     this.#outlet.end(reason);
     this.#release();
@@ -98,6 +125,12 @@ export class WatchStream implements WatchSink {
   close(): void {
     this.watch.close();
     this.#release();
+  }
+
+  #mustWait(message: WatchMessage): boolean {
+    if (this.#outlet.mustWait?.(() => this.resume(), message) !== true) return false;
+    this.#large.leave(this);
+    return true;
   }
 
   #release(): void {

@@ -79,11 +79,7 @@ export const WAIT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "waits: a watch of other keys stops too",
-    node(
-      "watch/watch-hub",
-      "state, query.range)?.revision",
-      "state, { from: new Uint8Array(0) })?.revision",
-    ),
+    node("watch/tail-reader", "commonPart(deletion.rest, range)", "true"),
   ),
   mutant(
     "waits: a deferred write is not sent again",

@@ -6,6 +6,7 @@ import {
   type KeyRange,
   type RevisionEvents,
   readEvents,
+  readParts,
   STATE_LEVEL,
   type StateReader,
 } from "@caucus/kv";
@@ -72,7 +73,7 @@ export function indexesAgree(report: Report, reference: ReferenceState): RaftChe
     const parts: RevisionEvents[] = [];
     for (let next = start; next.revision <= latest; ) {
       const step = events.find(range, next, latest, FOUND_PARTS_MAX);
-      parts.push(...step.parts);
+      parts.push(...readParts(state, step.places));
       if (step.next.revision === next.revision && step.next.part === next.part) break;
       next = step.next;
     }

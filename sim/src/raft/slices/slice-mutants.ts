@@ -94,7 +94,7 @@ const READERS: readonly Mutant[] = [
   ),
   mutant(
     "slices: a watch that catches up does not wait",
-    node("watch/watch-hub", "deletionIn(this.#parts.state, query.range)?.revision", "undefined"),
+    node("watch/watch-hub", "barrier !== undefined && next.revision <= barrier", "false"),
   ),
 ];
 

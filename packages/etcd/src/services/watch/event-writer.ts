@@ -29,7 +29,8 @@ export function encodeEvents(message: RevisionMessage): Buffer {
     total += nestedSize(bytes);
     return { type, kv, prevKv, kvBytes, prevBytes, bytes };
   });
-  const target = Buffer.allocUnsafe(total);
+  // The message may be cached, and a slice of Node's pool would keep all of that alive.
+  const target = Buffer.allocUnsafeSlow(total);
   let at = 0;
   for (const { bytes, kv, kvBytes, prevBytes, prevKv, type } of events) {
     at = writeField(target, writeField(target, at, EVENTS, bytes), TYPE, type);

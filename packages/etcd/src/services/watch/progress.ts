@@ -59,11 +59,15 @@ export class Progress {
     return true;
   }
 
+  /** The last revision whose events need not wait for an answer. */
+  get lastUnheld(): number {
+    return this.#round?.heldBack === undefined ? Number.POSITIVE_INFINITY : this.#round.revision;
+  }
+
   /** Whether events of this revision must wait for an answer. If so, `resume` is called after it. */
   holdsBack(watch: OpenWatch, revision: number, resume: () => void): boolean {
-    const round = this.#round;
-    if (round?.heldBack === undefined || revision <= round.revision) return false;
-    round.heldBack.push(resume);
+    if (revision <= this.lastUnheld) return false;
+    this.#round?.heldBack?.push(resume);
     this.strike(watch);
     return true;
   }

@@ -2,8 +2,8 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Semaphore } from "@caucus/base";
 import { type RevisionMessage, standingOf, type WatchMessage } from "@caucus/node";
 import { type MemoryBudget, Reservation, type WatchStream } from "@caucus/server";
-import type { Exchange } from "../../calls/exchange.ts";
-import { type CallContext, encode, sent } from "../../calls/method.ts";
+import type { Encoded, Exchange } from "../../calls/exchange.ts";
+import { type CallContext, encode } from "../../calls/method.ts";
 import { WatchResponseSchema } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { encodeEvents } from "./event-writer.ts";
@@ -14,10 +14,13 @@ import { encodeEvents } from "./event-writer.ts";
  */
 export const JOINED_BYTES_MAX: number = 24 * 1_024 * 1_024;
 
+const CREATED: Uint8Array = encode(WatchResponseSchema, { created: true });
+const FRAGMENT: Uint8Array = encode(WatchResponseSchema, { fragment: true });
+
 export interface OpenWatch {
   readonly id: bigint;
   /** An answer with nothing but the id. */
-  encodedId?: Uint8Array;
+  readonly encodedId: Uint8Array;
   readonly takesFragments: boolean;
   readonly wantsProgress: boolean;
   stream: WatchStream | undefined;
@@ -88,23 +91,24 @@ export class WatchWriter {
   }
 
   send(answer: MessageInitShape<typeof WatchResponseSchema>): void {
-    this.taken = new Promise((resolve) => {
-      const send = (): void => resolve(sent(this.#exchange, WatchResponseSchema, answer));
-      if (!this.defers(send)) send();
-    });
+    this.#send([encode(WatchResponseSchema, answer)]);
+  }
+
+  sendCreated({ encodedId, known }: OpenWatch): void {
+    this.#send([this.#parts.member.encodedHeader(known), encodedId, CREATED]);
   }
 
   /** Returns false, and sends nothing, in the middle of a revision: the mark would come too late. */
-  sendMark({ id }: OpenWatch, revision: number): boolean {
+  sendMark({ encodedId }: OpenWatch, revision: number): boolean {
     if (this.#parted !== undefined) return false;
-    this.send({ header: this.#parts.member.header(revision), watchId: id });
+    this.#send([this.#parts.member.encodedHeader(revision), encodedId]);
     return true;
   }
 
   /** Returns false if the revision is too large for one message. */
   sendEvents(
     watch: OpenWatch,
-    { isLast, revision }: RevisionMessage,
+    { isLast, revision }: Pick<RevisionMessage, "isLast" | "revision">,
     events: Buffer,
     taken: (() => void) | undefined,
   ): boolean {
@@ -113,9 +117,8 @@ export class WatchWriter {
       if (taken !== undefined) setImmediate(taken);
       return this.#keep(parted, events);
     }
-    watch.encodedId ??= encode(WatchResponseSchema, { watchId: watch.id });
     const head = [this.#parts.member.encodedHeader(revision), watch.encodedId];
-    if (!isLast) head.push(encode(WatchResponseSchema, { fragment: true }));
+    if (!isLast) head.push(FRAGMENT);
     const { bytes = 0, joined = [], reservations = [] } = parted ?? {};
     for (const [at, { length }] of joined.entries()) reservations[at]?.send(length);
     const read = taken !== undefined || bytes > 0 ? this.#whenRead(reservations, taken) : undefined;
@@ -128,6 +131,17 @@ export class WatchWriter {
   abandon(watch: OpenWatch): void {
     if (this.#parted?.watch === watch) for (const each of this.#parted.reservations) each.close();
     this.#goOn(watch);
+  }
+
+  #send(answer: Encoded): void {
+    this.taken = new Promise((resolve) => {
+      const send = (): void => {
+        const { isBusy } = this.#exchange;
+        this.#exchange.send(WatchResponseSchema, answer, isBusy ? resolve : undefined);
+        if (!isBusy) resolve();
+      };
+      if (!this.defers(send)) send();
+    });
   }
 
   #keep(parted: Parted, events: Buffer): boolean {

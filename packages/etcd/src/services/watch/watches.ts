@@ -4,13 +4,14 @@ import { Semaphore } from "@caucus/base";
 import { compareBytes, oldestSafeRevision, rangeOf } from "@caucus/kv";
 import { onKeys, type WatchEnd, type WatchMessage, type WatchRequest } from "@caucus/node";
 import type { WatchOutlet } from "@caucus/server";
-import { type CallContext, duplex, type Method, pace } from "../../calls/method.ts";
+import { type CallContext, duplex, encode, type Method, pace } from "../../calls/method.ts";
 import { endOfStream, etcdError, Status, statusOf } from "../../calls/status.ts";
 import {
   Watch,
   type WatchCreateRequest,
   WatchCreateRequest_FilterType,
   WatchRequestSchema,
+  WatchResponseSchema,
 } from "../../generated/rpc_pb.ts";
 import { positive, selectionOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
@@ -92,6 +93,7 @@ class Watches {
       const id = this.#idOf(request);
       const watch: OpenWatch = {
         id,
+        encodedId: encode(WatchResponseSchema, { watchId: id }),
         takesFragments,
         wantsProgress,
         stream: undefined,
@@ -102,9 +104,10 @@ class Watches {
       this.#watches.set(id, watch);
       // Some clients resume after the revision of this answer, so it lies before the first event.
       const { position } = watch.stream.watch;
-      const latest = (wanted.revision === undefined && position) || member.status().revision;
-      watch.known = Math.min(position ?? latest, latest);
-      this.#writer.send({ header: member.header(watch.known), watchId: id, created: true });
+      watch.known =
+        (wanted.revision === undefined && position) ||
+        member.applied(position ?? Number.POSITIVE_INFINITY);
+      this.#writer.sendCreated(watch);
       this.#progress.added(watch);
     } catch (thrown) {
       const status = endOfStream(thrown);
@@ -158,12 +161,17 @@ class Watches {
       channel: exchange,
       isBusy: () => exchange.isBusy,
       mustWait: (resume, message) => hasFailed || this.#mustWait(watch, message, resume),
-      encode: (message) => (message.kind === "events" ? encodeEvents(message) : NOTHING),
+      encode: encodeMessage,
       send: (message, bytes, taken) => {
         hasFailed = !this.#tell(watch, message, bytes, taken);
         // A watch must not be closed while it is told something.
         if (hasFailed && message.kind === "events")
           setImmediate(() => this.#ended(watch, { kind: "too-large", revision: message.revision }));
+      },
+      lastJoined: () => this.#progress.lastUnheld,
+      sendJoined: ({ revision, whole }, taken) => {
+        this.#told(watch, revision);
+        this.#writer.sendEvents(watch, { revision, isLast: true }, whole, taken);
       },
       end: (reason) => this.#ended(watch, reason),
     };
@@ -227,6 +235,10 @@ class Watches {
       this.#cancel(watch.id, { cancelReason: statusOf(reason.error).goText });
     else this.#call.exchange.end(endOfStream(reason.error));
   }
+}
+
+function encodeMessage(message: WatchMessage): Buffer {
+  return message.kind === "events" ? encodeEvents(message) : NOTHING;
 }
 
 /** @throws Status */

@@ -66,7 +66,7 @@ export class ClientSocket {
     this.#services = services;
     this.#socket = socket;
     this.#upgrade = upgrade;
-    this.#outbox = new Outbox(socket);
+    this.#outbox = new Outbox(socket, upgrade.raw.socket);
     const heartbeat = new Heartbeat(socket);
     const progress = new ReadProgress(upgrade.raw.socket);
     const timer = setInterval(() => {
@@ -271,13 +271,14 @@ export class ClientSocket {
     return {
       context: this.#upgrade.context,
       isBusy: () => outbox.isBusy,
-      encode: (message) => textOfMessage(message).data,
+      encode: encodeData,
       send: ({ kind }, data, taken) =>
         outbox.tell({ kind, id }, data, () => {
           // A client that is busy with large messages may see a ping late.
           if (data.length > SMALL_MESSAGE_BYTES) this.#heartbeat.heard();
           taken?.();
         }),
+      sendJoined: ({ pieces }, taken) => outbox.tellEach({ kind: "events", id }, pieces, taken),
       end: (reason) => {
         outbox.tell({ kind: nameOfEnd(reason), id }, textOfEnd(reason).data, () => {});
         this.#watches.delete(id);
@@ -285,6 +286,8 @@ export class ClientSocket {
     };
   }
 }
+
+const encodeData: WatchOutlet["encode"] = (message) => textOfMessage(message).data;
 
 /** Returns undefined if it is no JSON. */
 function parse(data: Buffer): unknown {

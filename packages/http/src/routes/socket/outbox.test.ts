@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
+import { Writable } from "node:stream";
 import { test } from "node:test";
 import { Outbox } from "./outbox.ts";
 
 test("H55: a client that leaves its answers unread is listened to again when it has read them", async () => {
   const taken: (() => void)[] = [];
-  const outbox = new Outbox({
-    send: (...args: readonly unknown[]) => void taken.push(args[2] as () => void),
-  });
+  const outbox = new Outbox(
+    {
+      send: (...args: readonly unknown[]) => void taken.push(args[2] as () => void),
+    },
+    new Writable(),
+  );
   const detail = "x".repeat(1_000);
   const answer = (): void => outbox.answer({ kind: "error", id: null, code: "internal", detail });
   for (let count = 0; count < 200; count++) answer();

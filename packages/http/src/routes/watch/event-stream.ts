@@ -7,11 +7,14 @@ import { textOfEnd, textOfMessage } from "./watch-text.ts";
 export function eventOutlet(response: ServerResponse): WatchOutlet {
   return {
     isBusy: () => response.writableNeedDrain,
-    encode: (message) => textOfMessage(message).event,
+    encode: encodeEvent,
     send: (_message, bytes, taken) => void response.write(bytes, taken),
+    sendJoined: ({ whole }, taken) => void response.write(whole, taken),
     end: (reason) => void response.end(textOfEnd(reason).event),
   };
 }
+
+const encodeEvent: WatchOutlet["encode"] = (message) => textOfMessage(message).event;
 
 export const STREAM_HEADERS = {
   "content-type": "text/event-stream; charset=utf-8",

@@ -64,7 +64,10 @@ interface EventText {
 /** JSON has no line breaks, so the data is always one line. */
 export function watchText({ data, id, name }: EventText): WatchText {
   const head = `${name === undefined ? "" : `event: ${name}\n`}${idText(id)}data: `;
-  const event = Buffer.from(`${head}${JSON.stringify(data)}\n\n`);
+  const text = `${head}${JSON.stringify(data)}\n\n`;
+  // Its message may be cached, and a slice of Node's pool would keep all of that alive.
+  const event = Buffer.allocUnsafeSlow(Buffer.byteLength(text));
+  event.write(text);
   return { event, data: event.subarray(head.length, -2) };
 }
 
@@ -82,6 +85,7 @@ function idText(id: number | string | undefined): string {
 
 function eventBody({
   isPreviousCompacted,
+  isPreviousWithheld,
   key,
   kind,
   previous,
@@ -95,6 +99,8 @@ function eventBody({
     record: recordBody(record),
     previous: recordBody(previous),
   };
+  if (isPreviousWithheld === true)
+    return { ...body, previous_compacted: true, previous_withheld: true };
   return isPreviousCompacted === true ? { ...body, previous_compacted: true } : body;
 }
 

@@ -1,24 +1,23 @@
 /**
  * K138: finds the events of a range without reading those of other keys again and again. A narrow
  * range jumps to its next change by its own records. For any other, the first reader of a stretch of
- * the history leaves its keys in memory for those that follow (docs/design/state.md).
+ * the history leaves its keys in memory for those that follow (docs/design/watches.md).
  */
 
-import { DecodeError, END_TEXT, latin1, MEMORY, partitionPoint } from "@caucus/base";
+import { END_TEXT, latin1, MEMORY, partitionPoint } from "@caucus/base";
 import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { type EventIndexLimits, THRESHOLDS } from "../../model/thresholds.ts";
 import { openDeletion } from "../deletions/open-deletion.ts";
-import { readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { comparePlaces, EventSegment } from "./event-segment.ts";
 import { type EventPlace, eventRows, eventsIn, type RevisionEvents } from "./history.ts";
 import { nextChange } from "./next-change.ts";
 
 export interface FoundEvents {
-  /** In order. They have all events of the range before `next`, and others too. */
-  readonly parts: readonly RevisionEvents[];
+  /** In order. Their parts have all events of the range before `next`, and others too. */
+  readonly places: readonly EventPlace[];
   readonly next: EventPlace;
 }
 
@@ -60,7 +59,7 @@ export class EventIndex {
       if (segment === undefined || comparePlaces(next, segment.from) < 0) {
         if (looks > 0) break;
         const revision = this.#jump(range, from, last);
-        if (revision !== undefined) return this.#readFirstPart(revision, last);
+        if (revision !== undefined) return firstPartOf(revision, last);
         const until = segment?.from ?? end;
         const isCut = gap && comparePlaces(from, gap) < 0 && comparePlaces(gap, until) < 0;
         segment = this.#make(
@@ -71,12 +70,12 @@ export class EventIndex {
       }
       for (const place of segment.placesOf(texts)) {
         if (comparePlaces(place, from) < 0 || place.revision > last) continue;
-        if (places.length === limit) return { parts: this.#read(places), next: place };
+        if (places.length === limit) return { places, next: place };
         places.push(place);
       }
       next = segment.to;
     }
-    return { parts: this.#read(places), next: comparePlaces(next, end) < 0 ? next : end };
+    return { places, next: comparePlaces(next, end) < 0 ? next : end };
   }
 
   /** The next revision of a narrow range, unless it is so near that a segment serves more for less. */
@@ -88,11 +87,6 @@ export class EventIndex {
     const next = nextChange(state, range, first, this.#limits.narrowRows);
     const far = Math.min(last + 1, first + this.#limits.segmentEvents / 2);
     return next !== undefined && next >= far ? next : undefined;
-  }
-
-  #readFirstPart(revision: number, last: number): FoundEvents {
-    if (revision > last) return { parts: [], next: { revision: last + 1, part: 0 } };
-    return { parts: this.#read([{ revision, part: 0 }]), next: { revision, part: 1 } };
   }
 
   #make(from: EventPlace, until: EventPlace, last: number): EventSegment {
@@ -129,16 +123,13 @@ export class EventIndex {
     }
   }
 
-  #read(places: readonly EventPlace[]): readonly RevisionEvents[] {
-    const keys = places.map(({ part, revision }) => eventsKey(revision, part));
-    return readEach(this.#state, keys, (key) => key).map((value, at) => {
-      if (value !== undefined) return eventsIn({ key: keys[at] as Uint8Array, value });
-      throw new DecodeError(`the events of revision ${places[at]?.revision} are missing`);
-    });
-  }
-
   /** The place of the first segment that ends after `place`. */
   #placeOf(place: EventPlace): number {
     return partitionPoint(this.#segments, ({ to }) => comparePlaces(to, place) <= 0);
   }
+}
+
+function firstPartOf(revision: number, upTo: number): FoundEvents {
+  if (revision > upTo) return { places: [], next: { revision: upTo + 1, part: 0 } };
+  return { places: [{ revision, part: 0 }], next: { revision, part: 1 } };
 }

@@ -19,28 +19,39 @@ export interface EventRecords {
   readonly previous: KeyRecord | undefined;
 }
 
-/** The events must be of `revision`, and `reader` must not change meanwhile. */
+export interface DatedEvent {
+  readonly event: KeyEvent;
+  readonly revision: number;
+}
+
+/** `reader` must not change meanwhile. */
 export function* recordsOf(
   reader: StateReader,
-  all: readonly KeyEvent[],
-  revision: number,
+  all: readonly DatedEvent[],
   hasPrevious: boolean,
 ): Generator<EventRecords, undefined> {
-  const readsPrevious = hasPrevious && revision > readCounters(reader).history.compactedRevision;
+  const { compactedRevision } = readCounters(reader).history;
   for (let from = 0; from < all.length; from += EVENTS_MAX) {
     const events = all.slice(from, from + EVENTS_MAX);
-    const read = (keyOf: (event: KeyEvent, at: number) => Uint8Array | undefined) =>
-      readStored(reader, events.map(keyOf));
+    const read = (
+      keyOf: (event: KeyEvent, revision: number, at: number) => Uint8Array | undefined,
+    ) =>
+      readStored(
+        reader,
+        events.map(({ event, revision }, at) => keyOf(event, revision, at)),
+      );
     const current = read(({ key, kind }) => (kind === "put" ? dataKey(key) : undefined));
     // The current record names the revision that ended the one before it. Older ones need a scan.
-    const replaced = read(({ key }, at) => {
+    const replaced = read(({ key }, revision, at) => {
       const modRevision = current[at]?.modRevision ?? 0;
       return modRevision > revision ? versionKey(key, modRevision) : undefined;
     });
-    const before = read(({ key, previousRevision }) =>
-      readsPrevious && previousRevision !== 0 ? versionKey(key, revision) : undefined,
+    const before = read(({ key, previousRevision }, revision) =>
+      hasPrevious && revision > compactedRevision && previousRevision !== 0
+        ? versionKey(key, revision)
+        : undefined,
     );
-    for (const [at, event] of events.entries()) {
+    for (const [at, { event, revision }] of events.entries()) {
       const { key, kind } = event;
       const [near, previous] = [replaced[at] ?? current[at], before[at]];
       const isNear = kind !== "put" || near?.modRevision === revision;

@@ -4,6 +4,7 @@
  * otherwise the first one that ended after R, unless that one was written after R too.
  */
 
+import { DecodeError } from "@caucus/base";
 import {
   dataKey,
   eventsKey,
@@ -19,6 +20,7 @@ import { decodeEvents, decodeStoredRecord } from "../../wire/record-codec.ts";
 import { readerAt } from "../deletions/open-deletion.ts";
 import { completeRecord } from "../keys/key-records.ts";
 import { RowCursor } from "../keys/row-cursor.ts";
+import { readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 
 /** Why a revision can't be read. */
@@ -105,27 +107,42 @@ export function readEvents(
   from: { readonly revision: number; readonly part: number },
   limit: number,
 ): readonly RevisionEvents[] {
-  const end = readCounters(reader).revision + 1;
-  const count = end - from.revision;
-  const isNear = from.part === 0 && count > 0 && count <= Math.min(limit, POINT_READS_MAX);
-  const small = isNear ? readSmallRevisions(reader, from.revision, count) : undefined;
-  if (small !== undefined) return small;
-  const rows = reader.scan({
-    from: eventsKey(from.revision, from.part),
-    to: eventsKey(end, 0),
-    limit,
-  });
-  return rows.map(eventsIn);
+  const parts: RevisionEvents[] = [];
+  for (const part of eventsFrom(reader, from, limit)) if (parts.push(part) >= limit) break;
+  return parts;
 }
 
-/** Like {@link readEvents} without a limit. A part can have 1,000 events, so it is decoded only when it is taken. */
-export function* eventsFrom(reader: StateReader, from: EventPlace): Generator<RevisionEvents> {
+/**
+ * Like {@link readEvents}, for a caller that takes about `wanted` parts. One can have 1,000 events, so it is
+ * decoded only when it is taken. Within a revision, the parts are large, and few are read ahead.
+ */
+export function* eventsFrom(
+  reader: StateReader,
+  from: EventPlace,
+  wanted?: number,
+): Generator<RevisionEvents> {
   const last = readCounters(reader).revision;
   const count = last + 1 - from.revision;
-  const isNear = from.part === 0 && count <= POINT_READS_MAX;
+  const isNear = from.part === 0 && count <= Math.min(wanted ?? count, POINT_READS_MAX);
   const small = isNear ? readSmallRevisions(reader, from.revision, count) : undefined;
   if (small !== undefined) yield* small;
-  else for (const row of eventRows(reader, from, last)) yield eventsIn(row);
+  else
+    for (const row of eventRows(reader, from, last, from.part > 0 ? 2 : wanted))
+      yield eventsIn(row);
+}
+
+/** The parts at these places, which are read together, and decoded when they are taken. */
+export function* readParts(
+  reader: StateReader,
+  places: readonly EventPlace[],
+): Generator<RevisionEvents, undefined> {
+  const keys = places.map(({ part, revision }) => eventsKey(revision, part));
+  for (const [at, value] of readEach(reader, keys, (key) => key).entries()) {
+    if (value === undefined)
+      throw new DecodeError(`the events of revision ${places[at]?.revision} are missing`);
+    yield eventsIn({ key: keys[at] as Uint8Array, value });
+  }
+  return undefined;
 }
 
 /** The latest revisions are mostly still in memory, whereas a scan must also search the database. */
@@ -163,8 +180,9 @@ export function* eventRows(
   reader: StateReader,
   { part, revision }: EventPlace,
   last: number,
+  wanted?: number,
 ): Generator<StateRecord, undefined> {
-  const cursor = new RowCursor(reader, eventsKey(last + 1, 0));
+  const cursor = new RowCursor(reader, eventsKey(last + 1, 0), wanted);
   for (let row = cursor.seek(eventsKey(revision, part)); row; row = cursor.next()) yield row;
   return undefined;
 }

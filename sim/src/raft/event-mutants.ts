@@ -1,0 +1,90 @@
+/** Bugs planted in how a node finds, shares and tells the events of its watches. */
+import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
+
+const node = patchesOf("node");
+
+const [HUB, TAIL, READER] = ["watch/watch-hub", "watch/tail-reader", "watch/batch-reader"];
+const BEGIN = "const next = beginOf(revision ?? currentRevision(state) + 1);";
+
+const POSITIONS: readonly Mutant[] = [
+  mutant(
+    "events: lost at a change of leader",
+    node(
+      TAIL,
+      "const isDeleting =",
+      "const { term } = readAppliedPosition(this.#parts.state);\n" +
+        "if (term !== this.term) this.#passTo(counters.revision);\nthis.term = term;\n" +
+        "const isDeleting =",
+    ),
+    node(TAIL, "readCounters, STATE_LEVEL", "readAppliedPosition, readCounters, STATE_LEVEL"),
+  ),
+  mutant(
+    "events: told again after a reconnect",
+    node(
+      HUB,
+      BEGIN,
+      "const next = beginOf(revision === undefined ? currentRevision(state) + 1 : revision - 1);",
+    ),
+  ),
+  mutant(
+    "events: a watch goes on with the latest revision of another node",
+    node(HUB, BEGIN, "const next = beginOf(currentRevision(state) + 1);"),
+  ),
+  mutant(
+    "events: a mark is given early",
+    node(
+      HUB,
+      "const revision = watch.next.revision - 1;",
+      "const revision = currentRevision(this.#parts.state);",
+    ),
+  ),
+  mutant(
+    "events: only live ones after a snapshot",
+    node(TAIL, "feed.forgetBefore(revision + 1);", ""),
+  ),
+  mutant(
+    "events: a watch goes on although its past is compacted",
+    node(READER, "from.revision < this.compactedRevision", "false"),
+  ),
+  mutant(
+    "events: a declined one is lost",
+    node("watch/open-watch", 'state === "full" ? at + 1 : at', "at + 1"),
+  ),
+  mutant(
+    "events: the rest of a batch is lost",
+    node("watch/open-watch", "count === messages.length", "count > 0 || count === messages.length"),
+  ),
+];
+
+const SHARING: readonly Mutant[] = [
+  mutant(
+    "events: a feed that has forgotten its places still answers",
+    node("watch/feed", "this.#since = revision;", ""),
+  ),
+  mutant(
+    "events: a batch is shared with another position in its revision",
+    node(READER, "from.place}", "0}"),
+  ),
+  mutant(
+    "events: a batch ends within a revision, and calls it whole",
+    node(READER, "this.#closeBefore(position.revision);", "this.#closeBefore(0);"),
+  ),
+  mutant(
+    "events: those with and without previous records are mixed up",
+    node("watch/event-cache", "previous ? part.withPrevious : part.plain", "part.plain"),
+  ),
+  mutant(
+    "events: a message is shared with a watch of fewer keys",
+    node("watch/event-cache", "if (!isWhole)", "if (false)"),
+  ),
+  mutant(
+    "events: the cache takes an open deletion for complete",
+    node("watch/event-cache", "before.revision !== deletion?.revision", "true"),
+  ),
+  mutant(
+    "events: the parts of a deletion are noted out of order",
+    node("watch/feed", "last === undefined || comparePlaces(last, place) < 0", "true"),
+  ),
+];
+
+export const EVENT_MUTANTS: readonly Mutant[] = [...POSITIONS, ...SHARING];

@@ -1,0 +1,83 @@
+/** Bugs in what watches cost, and in how the APIs join their messages. Each names the test that must find it. */
+import { patchesOf } from "../src/kernel/mutant.ts";
+import { testMutants } from "./tested-mutants.ts";
+
+const [node, server] = [patchesOf("node"), patchesOf("server")];
+const CROWDS = "node/dist/test/watch-crowds.test.js";
+const STREAM = "server/dist/src/streams/watch-stream.test.js";
+const ETCD = "etcd/dist/test/watches.test.js";
+
+testMutants("watches", [
+  [
+    "the last part of a revision is joined to later ones",
+    "node/dist/test/watch-property.test.js",
+    "every watch gets its events",
+    node("watch/batch-reader", "isFull || this.#isWithinRevision", "isFull"),
+  ],
+  [
+    "the cache has no budget",
+    CROWDS,
+    "keeps no events in memory",
+    node("watch/event-cache", "this.#youngBytes + entry.bytes > generationBytes()", "false"),
+  ],
+  [
+    "the cache keeps slices of larger buffers",
+    CROWDS,
+    "no larger buffer",
+    node("watch/event-cache", "? new Uint8Array(bytes) :", "? bytes :"),
+  ],
+  [
+    "the cache outlasts a compaction",
+    CROWDS,
+    "none that is compacted",
+    node("watch/watch-hub", "compactedRevision !== this.#reader.compactedRevision", "false"),
+  ],
+  [
+    "a quiet crowd waits for a round",
+    CROWDS,
+    "a quiet crowd",
+    node("watch/watch-hub", "watch.eventsMs / roundMs", "watch.toldMs / roundMs"),
+  ],
+  [
+    "a compaction overtakes a crowd",
+    CROWDS,
+    "neither overtakes",
+    node("watch/watch-hub", "this.#paced.filter(isUntold)", "[]"),
+  ],
+  [
+    "joined events pass the end of a right",
+    "server/dist/test/server.test.js",
+    "no joined events",
+    node("requests/store", "undefined && hold.stands()", "undefined"),
+  ],
+  [
+    "joining makes a message too large",
+    STREAM,
+    "joining stops",
+    server("streams/joined-messages", "end > JOINED_BYTES_MAX", "false"),
+  ],
+  [
+    "joined messages have no budget",
+    STREAM,
+    "only spare memory",
+    server("streams/watch-stream", "wanted.upToBytes(freeBytes)", "wanted"),
+  ],
+  [
+    "joined events come between fragments",
+    STREAM,
+    "between the fragments",
+    server("streams/watch-stream", "this.#mustWait(messages[0])", "false"),
+  ],
+  [
+    "joined events pass an answer about progress",
+    STREAM,
+    "must wait for an answer",
+    server("streams/watch-stream", ".upToRevision(last)", ""),
+  ],
+  [
+    "a header names the first joined revision",
+    ETCD,
+    "to resume after, by grpc",
+    server("streams/joined-messages", "this.#messages.at(-1)", "this.#messages.at(0)"),
+  ],
+]);
