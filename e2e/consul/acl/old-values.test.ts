@@ -6,7 +6,7 @@ import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { after, before, test } from "node:test";
 import { freePorts } from "@caucus/base/testing";
-import { type Endpoint, runCommand, scratchFolder } from "@caucus/cli/testing";
+import { type Endpoint, runCommand, scratchFolder, startCaucus } from "@caucus/cli/testing";
 import { ConsulApi } from "../consul-api.ts";
 import { type Secured, startSecured } from "./secured-cluster.ts";
 
@@ -128,6 +128,8 @@ test("N108: a watch from the past shows no value that is gone, and one from now 
     assert.match(text, new RegExp(`(new|${btoa("new")}).*delete`, "is"));
     assert.doesNotMatch(text, SHOWS_OLD);
   }
+  const [[, asked]] = watches(past + 1);
+  assert.match(await streamed(member, token, asked, /delete/), /"previous_withheld":true/);
   await put("live", "zero");
   const change = async () => [await put("live", "one"), await put("live", "two")];
   const text = await streamed(member, token, ["/api/watch?key=live&prev_kv=true"], /two/, change);
@@ -148,6 +150,10 @@ test("N108: a command that comes to an old value says why it is not shown", asyn
     assert.match(err, /shown old values only if it has acl = "write"/, line);
     assert.doesNotMatch(err, /is compacted/, line);
   }
+  await using watch = startCaucus(
+    `kv watch app/ --previous --revision ${past + 1} ${flags}`.split(" "),
+  );
+  await watch.saw(/delete .*\(what it was is not shown to this token\)/);
 });
 
 test("N108: a list keeps its revision from page to page, and no longer", async () => {

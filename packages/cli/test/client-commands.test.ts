@@ -66,6 +66,9 @@ test("a lease is granted, shown, renewed and revoked with its keys", () =>
 /** Each command, arguments that are right, and ones that are wrong. */
 const LINES = [
   ["kv watch", "a", "--revision 0"],
+  ["kv watch", "a", "a b"],
+  ["kv watch", "a", "-- echo"],
+  ["kv watch", "a", "a --previous -- echo"],
   ["kv history", "a", "a b"],
   ["kv txn", "{}", '{"condition":[]}'],
   ["kv put", "a b", "a b --lock l"],
@@ -104,6 +107,50 @@ test("a watch ends quietly when its pipe closes", () =>
     watch.child.stdout?.destroy();
     await eventually("its end", () => client.write("a", "2").then(() => watch.end !== undefined));
     assert.deepEqual([watch.end?.code, watch.output().err], [0, ""]);
+  }));
+
+test("a watch runs a command for each change, which gets keys and values as data, until it fails", () =>
+  withClient(async (client, CAUCUS_ENDPOINT) => {
+    await client.write("--$(exit 1); a", "`exit 1`\n");
+    await client.write("--\0", "zero");
+    await client.delete("--\0");
+    await client.write("--last", "x".repeat(500_000));
+    const script = `const { WATCH_KEY: key, WATCH_KEY_ENCODING, WATCH_REVISION, WATCH_TYPE } = process.env;
+      if (key === "--last") process.exit(42);
+      const input = require("node:fs").readFileSync(0, "utf8");
+      console.log(JSON.stringify([WATCH_REVISION, WATCH_TYPE, key, WATCH_KEY_ENCODING, input]));`;
+    const linesOf = async (...flags: readonly string[]): Promise<string[][]> => {
+      const argv = ["kv", "watch", ...flags, "--", "--", process.execPath, "-e", script];
+      await using watch = startCaucus(argv, { CAUCUS_ENDPOINT });
+      assert.equal((await watch.ended).code, 42);
+      const { err, out } = watch.output();
+      assert.match(err, /failed with exit code 42; --revision 5 begins/);
+      return out
+        .trim()
+        .split("\n")
+        .map((line) => JSON.parse(line));
+    };
+    assert.deepEqual(await linesOf("--revision", "1"), [
+      ["2", "put", "--$(exit 1); a", "utf-8", "`exit 1`\n"],
+      ["3", "put", "LS0A", "base64", "zero"],
+      ["4", "delete", "LS0A", "base64", ""],
+    ]);
+    const [deletion] = await linesOf("--revision", "4", "--json", "--previous");
+    assert.equal(JSON.parse(deletion?.[4] ?? "").previous.value, "zero");
+    const missing = await shellAt(CAUCUS_ENDPOINT)("kv watch --revision 1 -- --l no-such-program");
+    assert.match(missing, /^\d+ caucus: "no-such-program" can't be started/);
+  }));
+
+test("a watch that is stopped ends its command first", () =>
+  withClient(async (client, CAUCUS_ENDPOINT) => {
+    await client.write("a", "1");
+    const script = `process.on("SIGTERM", () => { console.log("ended"); process.exit(1); });
+      console.log("running"); setInterval(() => {}, 1_000);`;
+    const argv = ["kv", "watch", "a", "--revision", "1", "--", process.execPath, "-e", script];
+    await using watch = startCaucus(argv, { CAUCUS_ENDPOINT });
+    await watch.saw(/^running$/m);
+    watch.child.kill("SIGTERM");
+    assert.deepEqual([(await watch.ended).code, watch.output().out], [0, "running\nended\n"]);
   }));
 
 test("output that does not fit on its disk is a failure", needs("/dev/full"), () => {

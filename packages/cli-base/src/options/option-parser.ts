@@ -63,8 +63,17 @@ export function parseOptions<Schema extends AnySchema>(
     return { kind: "error", message: `${missing.name} is missing: ${missing.doc}` };
   }
   const restAt = allowed.findIndex(({ isRest }) => isRest === true);
-  if (restAt >= 0 && collected.dashesAt < Math.min(restAt, positionals.length)) {
-    return { kind: "error", message: `${allowed[collected.dashesAt]?.name} is missing before --` };
+  const { dashesAt } = collected;
+  // No command begins with a dash, and such an argument has no other way in.
+  const isEscaped = allowed[dashesAt]?.optional === true && positionals[dashesAt]?.startsWith("-");
+  if (restAt >= 0 && dashesAt < Math.min(restAt, positionals.length) && isEscaped !== true) {
+    return { kind: "error", message: `${allowed[dashesAt]?.name} is missing before --` };
+  }
+  // A second prefix must not pass for a command.
+  if (allowed[restAt - 1]?.optional === true && dashesAt > restAt) {
+    const stray = JSON.stringify(positionals[restAt]);
+    const message = `unexpected argument ${stray}; if it is meant as ${allowed[restAt]?.name}, put -- before it`;
+    return { kind: "error", message };
   }
   // An empty variable in a script must not pass for leaving the command out.
   if (restAt >= 0 && argv.at(-1) === "--" && positionals.length <= restAt) {

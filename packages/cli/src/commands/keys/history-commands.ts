@@ -14,7 +14,7 @@ import {
   shownValue,
   tableText,
 } from "@caucus/cli-base";
-import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
+import { accessVariables, CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { Change, Client } from "@caucus/client";
 import { KEY } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";
@@ -33,13 +33,23 @@ const LINES =
 export const WATCH: CliCommand = defineCommand({
   name: "kv watch",
   otherWords: ["follow", "tail"],
-  summary: "prints changes of keys as they happen",
-  about: ["Runs until it is stopped, and misses no change when nodes fail.", LINES],
+  summary: "prints changes of keys as they happen, or runs a command for each",
+  about: [
+    "Runs until it is stopped, and misses no change when nodes fail.",
+    LINES,
+    "A COMMAND runs once for each change, one after another, and without a shell. It finds the change in WATCH_KEY, WATCH_TYPE and WATCH_REVISION, and the new value on its standard input, or with --json the whole change. WATCH_KEY_ENCODING is base64 for a key that is no text. If the command fails, caucus ends with its exit code.",
+  ],
   positionals: [
     {
       name: "PREFIX",
       doc: "Watches only keys that start with this. Default: all keys.",
       optional: true,
+    },
+    {
+      name: "COMMAND",
+      doc: "A program and its arguments. Default: print the changes.",
+      optional: true,
+      isRest: true,
     },
   ],
   schema: {
@@ -57,17 +67,28 @@ export const WATCH: CliCommand = defineCommand({
     },
     ...CLIENT_SCHEMA,
   },
-  run: (flags, context, [prefix = ""]) =>
-    untilStopped(context, async (lasting) => {
-      if (flags.exact && prefix === "") throw new ExitError("usage", "--exact needs a key");
+  async run(flags, context, [prefix = "", ...argv]) {
+    if (flags.exact && prefix === "") throw new ExitError("usage", "--exact needs a key");
+    if (flags.previous && !flags.json && argv.length > 0)
+      throw new ExitError("usage", "--previous needs --json to reach a COMMAND");
+    let failure: number | undefined;
+    await untilStopped(context, async (lasting) => {
       const client = clientOf(flags);
       if (!flags.exact) await checkPrefix(client, prefix, flags);
       const found = await resolveRevision(flags.revision, client, context);
       const from = found && typeof flags.revision === "string" ? found + 1 : found;
       const options = { ...lasting, from, previous: flags.previous };
       const watch = client.watch(flags.exact ? { key: prefix } : prefix, options);
-      return printLines(context.stdout, flags, watch, changeText);
-    }),
+      if (argv.length === 0) return printLines(context.stdout, flags, watch, changeText);
+      // Load on demand: no other command of `caucus kv` starts a process.
+      const { runForChanges } = await import("./run-for-changes.ts");
+      const access = { ...accessVariables(flags), CAUCUS_ENDPOINT: flags.endpoint.join() };
+      const environment = { ...context.environment, ...access };
+      const program = { argv, environment, json: flags.json, signal: lasting.signal };
+      failure = await runForChanges(watch, program, context);
+    });
+    return failure ?? "ok";
+  },
 });
 
 export const HISTORY: CliCommand = defineCommand({
@@ -99,8 +120,9 @@ export const HISTORY: CliCommand = defineCommand({
 function changeText(change: Change): string {
   const { key, previous, revision, type } = change;
   const value = change.type === "put" ? `  ${shownValue(change)}` : "";
-  const compacted = change.previousCompacted === true ? "  (what it was is compacted)" : "";
-  const before = previous === undefined ? compacted : `  (was ${shownValue(previous)})`;
+  const why = change.previousWithheld === true ? "not shown to this token" : "compacted";
+  const missing = change.previousCompacted === true ? `  (what it was is ${why})` : "";
+  const before = previous === undefined ? missing : `  (was ${shownValue(previous)})`;
   return printable(`${revision}  ${type}  ${key}${value}${before}`);
 }
 
