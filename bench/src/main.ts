@@ -4,6 +4,7 @@
  */
 
 import { benchCounts } from "./counts/counts-bench.ts";
+import { benchWatchers } from "./crowds/watchers-bench.ts";
 import { benchBystander } from "./deletes/bystander-bench.ts";
 import { benchDeletes } from "./deletes/deletes-bench.ts";
 import { benchFailover, printFailovers } from "./failover/failover-bench.ts";
@@ -51,6 +52,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   rest: benchRest,
   "round-trips": benchRoundTrips,
   slow: benchSlow,
+  watchers: benchWatchers,
   wide: benchWide,
 };
 

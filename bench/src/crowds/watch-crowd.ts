@@ -25,9 +25,10 @@ export class WatchCrowd implements Disposable {
   #failure: Error | undefined;
   #changed: () => void = () => {};
 
-  constructor(port: number, connections: number) {
+  /** Without `keepsEvents`, they are only counted, which takes far less time. */
+  constructor(port: number, connections: number, keepsEvents: boolean = true) {
     this.#clients = times(connections, () => new KvClient(port));
-    this.#streams = this.#clients.map((client) => this.#open(client));
+    this.#streams = this.#clients.map((client) => this.#open(client, keepsEvents));
   }
 
   /** Resolves when the server has confirmed a watch for each name. */
@@ -43,6 +44,11 @@ export class WatchCrowd implements Disposable {
   /** Resolves when all watches together have had so many events. */
   received(events: number): Promise<void> {
     return this.#until(() => this.#received >= events);
+  }
+
+  /** The clients read no more. */
+  pause(): void {
+    for (const stream of this.#streams) stream.pause();
   }
 
   async check(expectedOf: (watch: number) => readonly Pair[]): Promise<void> {
@@ -72,7 +78,7 @@ export class WatchCrowd implements Disposable {
     this.#changed();
   }
 
-  #open(client: KvClient): CallStream {
+  #open(client: KvClient, keepsEvents: boolean): CallStream {
     const stream = client.open("Watch") ?? assert.fail("the connection is closed");
     const [answer, event] = [new Fields(), new Fields()];
     stream.listen({
@@ -80,7 +86,9 @@ export class WatchCrowd implements Disposable {
       message: (bytes) => {
         const pairs: Pair[] = [];
         answer.read(bytes, (field) => {
-          if (field === 11) pairs.push(pairIn(event.within(answer, 11), 2));
+          if (field !== 11) return;
+          this.#received++;
+          if (keepsEvents) pairs.push(pairIn(event.within(answer, 11), 2));
         });
         if (answer.number(4) === 1) {
           const reason = Buffer.from(answer.bytes(6)).toString() || "a watch was canceled";
@@ -88,7 +96,6 @@ export class WatchCrowd implements Disposable {
         }
         this.#events[answer.number(2) - 1]?.push(...pairs);
         this.#created += answer.number(3);
-        this.#received += pairs.length;
         this.#changed();
       },
       ended: (trailers) => {

@@ -1,6 +1,6 @@
 /**
  * Makes 200 conditional puts a second, answered or not, between its parent's `begin` and `end`. Each is
- * timed from when it was due until its event arrives. A call that fails has the time -1.
+ * timed from when it was due until its answer arrives, and until its event does.
  */
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -34,12 +34,12 @@ watch?.listen({
 });
 watch?.send([message(message(PREFIX, `${PREFIX}~`))]);
 
-async function create(key: string, dueMs: number): Promise<number> {
+async function create(key: string, dueMs: number): Promise<[number, number]> {
   const seen = new Promise<number>((resolve) => awaited.set(key, () => resolve(performance.now())));
   const isAbsent = message(0, 2, key, undefined, undefined, 0);
   const put = message(undefined, message(key, "x".repeat(100)));
   assert((await client.ask("Txn", message(isAbsent, put))).number(2) === 1, "a put has failed");
-  return (await seen) - dueMs;
+  return [performance.now() - dueMs, (await seen) - dueMs];
 }
 
 let isOn = false;
@@ -49,10 +49,13 @@ process.on("message", (word) => {
 });
 for (let keys = 0; ; ) {
   await once(process, "message");
-  const puts: Promise<number>[] = [];
+  const puts: Promise<[answerMs: number, eventMs: number]>[] = [];
   for (let dueMs = performance.now(); isOn || puts.length === 0; dueMs += INTERVAL_MS) {
     while (performance.now() < dueMs) await sleep(Math.max(1, dueMs - performance.now()));
-    puts.push(create(`${PREFIX}${keys++}`, dueMs).catch(() => -1));
+    puts.push(create(`${PREFIX}${keys++}`, dueMs).catch(() => [-1, -1]));
   }
-  process.send?.((await Promise.all(puts)).sort((left, right) => left - right));
+  const times = await Promise.all(puts);
+  const sorted = (at: 0 | 1): number[] =>
+    times.map((each) => each[at]).sort((left, right) => left - right);
+  process.send?.({ answersMs: sorted(0), eventsMs: sorted(1) });
 }

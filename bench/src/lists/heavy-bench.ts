@@ -1,5 +1,5 @@
 /** `npm run bench heavy`: heavy reads of one node, and what a small client notices of them. */
-import { type ChildProcess, fork } from "node:child_process";
+
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -8,7 +8,6 @@ import { BulkReader } from "../etcd-client/bulk-reader.ts";
 import { message } from "../etcd-client/etcd-calls.ts";
 import { Fields, revisionOf } from "../etcd-client/fields.ts";
 import { KvClient } from "../etcd-client/kv-client.ts";
-import { quiet } from "../product/rounds.ts";
 import { medianOf } from "../report/median.ts";
 import {
   type Comparison,
@@ -20,6 +19,7 @@ import {
 import { peakMegabytes } from "../systems/process-usage.ts";
 import type { System } from "../systems/system.ts";
 import { portOf } from "../systems/system.ts";
+import { Bystander, p99Of } from "./bystander.ts";
 import { Pods, StoredPods } from "./pods.ts";
 
 const KEYS = 100_000;
@@ -114,18 +114,13 @@ async function runRows(
   using client = new KvClient(portOf(system));
   const stored = new StoredPods(pods);
   await stored.write(client, pods.transactions(1));
-  const bystander = fork(new URL("./bystander-process.js", import.meta.url), [`${portOf(system)}`]);
+  using bystander = await Bystander.start(system);
   const readers: BulkReader[] = [];
   const connect = (bytes: number, atOnce?: number): BulkReader =>
     readers[readers.push(new BulkReader(portOf(system), bytes, atOnce)) - 1] as BulkReader;
-  const beside = async (work: () => Promise<unknown>): Promise<number[]> => {
-    await quiet(system);
-    bystander.send("begin");
-    const working = work().then(() => bystander.send("end"));
-    return (await Promise.all([reportOf(bystander), working]))[0];
-  };
+  const beside = async (work: () => Promise<unknown>): Promise<number[]> =>
+    (await bystander.beside(work)).eventsMs;
   try {
-    await reportOf(bystander);
     for (const row of rows) {
       const time: Scene["time"] = async (title, work) => {
         const putsMs = await beside(() => turn.attempt(system, `${title}, ms`, work));
@@ -136,28 +131,14 @@ async function runRows(
             new Error(`${failed} puts`),
           );
         turn.note(`the bystander beside \`${row}\`, median ms`, medianOf(putsMs));
-        turn.note(
-          `the bystander beside \`${row}\`, p99 ms`,
-          putsMs[Math.ceil(0.99 * putsMs.length) - 1] as number,
-        );
+        turn.note(`the bystander beside \`${row}\`, p99 ms`, p99Of(putsMs));
       };
       await ROWS[row]({ client, connect, stored, time });
     }
     return medianOf(await beside(() => sleep(QUIET_MS)));
   } finally {
-    bystander.kill();
     for (const reader of readers) reader[Symbol.dispose]();
   }
-}
-
-function reportOf(bystander: ChildProcess): Promise<number[]> {
-  return new Promise((resolve, reject) => {
-    const failed = (): void => reject(new Error("the bystander has ended"));
-    bystander.once("exit", failed).once("message", (putsMs: number[]) => {
-      bystander.off("exit", failed);
-      resolve(putsMs);
-    });
-  });
 }
 
 /** No two ranges are equal, so no answer can be shared, and those that follow each other lie far apart. */
