@@ -2,8 +2,13 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import {
+  closeSync,
+  fstatSync,
   mkdirSync,
   mkdtempSync,
+  openSync,
+  readFileSync,
+  realpathSync,
   rmSync,
   statfsSync,
   statSync,
@@ -19,6 +24,9 @@ const FORMATS = {
   ext4: ["-q", "-m", "0", "-b", "4096", "-N", "2048", "-e", "remount-ro"],
   btrfs: ["-q"],
 } as const;
+
+/** `EXT4_IOC_SHUTDOWN` with `EXT4_GOING_FLAGS_NOLOGFLUSH`. Node.js has no call for it. */
+const SHUT_DOWN = 'ioctl(STDIN, 0x8004587D, $flags = pack("L", 2)) or die "$!\\n"';
 
 /** Why tests can't mount this kind of file system here; false if they can. */
 export function whyNoDisks(kind: keyof typeof FORMATS): string | false {
@@ -71,6 +79,21 @@ export class SmallDisk {
   /** Makes ext4 do what it does after an error: refuse all writes until it is mounted anew. */
   turnReadOnly(): void {
     spawnSync("mount", ["-o", "remount,abort", this.path]);
+  }
+
+  /** Stops ext4 as a loss of power does: all that is not synced is lost. Then unmount it, and mount it again. */
+  losePower(): void {
+    const descriptor = openSync(this.path, "r");
+    try {
+      // On any other descriptor, the call would stop a file system of the machine.
+      const { dev } = fstatSync(descriptor);
+      const device = `${(dev >> 8) & 0xfff}:${(dev & 0xff) | ((dev >> 12) & 0xfff00)}`;
+      const image = readFileSync(`/sys/dev/block/${device}/loop/backing_file`, "utf8");
+      assert.equal(image.trimEnd(), realpathSync(this.#image), "it is not this test's device");
+      execFileSync("perl", ["-e", SHUT_DOWN], { stdio: [descriptor, "pipe", "pipe"] });
+    } finally {
+      closeSync(descriptor);
+    }
   }
 
   /** Sets a quota of btrfs, which `statfs` does not show. */
