@@ -101,3 +101,14 @@ for (const isStarved of [false, true])
       );
       assert.ok(made.length <= 1 && revision > 1_000);
     }));
+
+test("three idle members that each run a tenth of the time keep their leader", (t) =>
+  withCluster({ ports: "shared" }, async (cluster) => {
+    const { term } = await clusterView(await cluster.leader());
+    {
+      using _ = starve(cluster.nodes.map(({ pid }) => pid));
+      await sleep(scaled(10) * 60_000);
+    }
+    t.diagnostic(`${scaled(10)} minutes in term ${term}`);
+    for (const node of cluster.nodes) assert.equal((await clusterView(node)).term, term);
+  }));
