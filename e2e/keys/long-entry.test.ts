@@ -216,5 +216,5 @@ test("N39 N85 N102 N205 N206: what is promised goes on during a long entry, also
   assert.deepEqual(refusals, [404, 404, 403, 403, 404, 404, 403, 403]);
   await tryHttp(scene, follower);
   assert.equal((await backup.ended).code, 0, backup.printed());
-  assert.match(backup.printed(), /waiting for the node to apply earlier writes/);
+  assert.match(backup.printed(), /the backup has not begun yet; waiting/);
 });

@@ -86,7 +86,9 @@ export function downloadBackup(
   verb: string,
 ): AsyncIterable<Uint8Array> {
   const onWait = (): void =>
-    void stderr.write("waiting for the node to apply earlier writes, such as a large deletion\n");
+    void stderr.write(
+      "the backup has not begun yet; waiting for the cluster, which may be slow, or still applying earlier writes\n",
+    );
   const bytes = onceApplied(clientOf(flags), flags, options, onWait);
   return withProgress(bytes, createProgressBar({ sink: stderr }), verb);
 }
