@@ -22,13 +22,16 @@ LABEL org.opencontainers.image.title="Caucus" \
 COPY --from=build /app/LICENSE /app/NOTICE /app/
 COPY --from=build /app/node_modules /app/node_modules
 COPY --from=build /app/packages /app/packages
+COPY --from=build /app/deploy/caucus-probe /usr/local/bin/
 RUN ln -s /app/packages/cli/bin/caucus.js /usr/local/bin/caucus \
   && install -d -o 65532 -g 65532 -m 700 /data /backups
 # A number, so that Kubernetes can tell that it is not root.
 USER 65532:65532
 # [::] is every address of IPv4 and IPv6, also on a machine that has only one of them.
 # The user has no home, so "caucus kv revert" keeps its plans in /tmp.
+# With one arena, glibc uses the memory that one thread has freed for all others.
 ENV XDG_STATE_HOME=/tmp \
+  MALLOC_ARENA_MAX=1 \
   CAUCUS_DATA_DIR=/data \
   CAUCUS_LISTEN=[::]:10000 \
   CAUCUS_HEALTH_ADDR=127.0.0.1:10100 \
@@ -38,7 +41,7 @@ VOLUME /data
 EXPOSE 10000/tcp 10000/udp 2379/tcp
 # Not /readyz: some engines kill an unhealthy container, which doesn't help a node that waits for others.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
-  CMD ["node", "-e", "http.get('http://127.0.0.1:10100/livez', (answer) => process.exit(answer.statusCode === 200 ? 0 : 1))"]
+  CMD ["caucus-probe", "/livez"]
 # The node is process 1. It handles SIGTERM itself. Only a --backup-command can leave orphans, which need
 # an init process: see docs/reference/hosting.md.
 ENTRYPOINT ["caucus"]

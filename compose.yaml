@@ -11,6 +11,13 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  # Compose restarts no unhealthy container, so this can ask for readiness, which "up --wait" then awaits.
+  healthcheck:
+    test: [CMD, caucus-probe, /readyz]
+    interval: 2s
+    timeout: 5s
+    retries: 5
+    start_period: 5m
   environment:
     CAUCUS_SECRET_FILE: /run/secrets/caucus
     CAUCUS_ETCD_ADDR: "[::]:2379"
@@ -29,19 +36,22 @@ services:
     <<: *node
     command: node --id 1 --public-addr caucus-1 --join caucus-2:10000,caucus-3:10000
     ports: ["127.0.0.1:10001:10000", "127.0.0.1:12379:2379"]
-    volumes: ["data-1:/data", *secret, /tmp]
+    volumes: ["data-1:/data", *secret, "tmp-1:/tmp"]
   caucus-2:
     <<: *node
     command: node --id 2 --public-addr caucus-2 --join caucus-1:10000,caucus-3:10000
     ports: ["127.0.0.1:10002:10000", "127.0.0.1:12380:2379"]
-    volumes: ["data-2:/data", *secret, /tmp]
+    volumes: ["data-2:/data", *secret, "tmp-2:/tmp"]
   caucus-3:
     <<: *node
     command: node --id 3 --public-addr caucus-3 --join caucus-1:10000,caucus-2:10000
     ports: ["127.0.0.1:10003:10000", "127.0.0.1:12381:2379"]
-    volumes: ["data-3:/data", *secret, /tmp]
+    volumes: ["data-3:/data", *secret, "tmp-3:/tmp"]
 
 volumes:
   data-1:
   data-2:
   data-3:
+  tmp-1:
+  tmp-2:
+  tmp-3:

@@ -84,7 +84,7 @@ test(
               address: `10.0.0.${first + at}`,
               volume: services[name].volumes[0].replace(":/data", ""),
               secretPath: services[name].volumes[1].target,
-              hasTmp: services[name].volumes.includes("/tmp"),
+              hasTmp: services[name].volumes.at(-1).endsWith(":/tmp"),
               variables: Object.entries(services[name].environment).map((pair) => pair.join("=")),
               command: services[name].command.split(" "),
             }),
@@ -99,7 +99,10 @@ test(
         (await first.exec(...config.Healthcheck.Test.slice(1)).ended).code;
       assert.equal(await outputOf(first.exec("node", "-p", "process.getuid()")), "65532\n");
       await assert.rejects(outputOf(first.exec("sh", "-c", ": > /app/file")), /Read-only/);
-      assert.equal(await health(), 0);
+      const readiness = async (): Promise<number | null> =>
+        (await first.exec(...services["caucus-1"].healthcheck.test.slice(1)).ended).code;
+      assert.deepEqual([await health(), await readiness()], [0, 0]);
+      assert.doesNotMatch(sandbox.logs(), /chmod/);
       const trace = bundleTrace("/usr/local/bin/caucus", "/data/.traced", 11_000);
       const traced = await outputOf(first.exec("env", "-i", process.execPath, ...trace));
       assert.deepEqual(bundlesIn(traced), ["node", "writer"]);
@@ -115,7 +118,10 @@ test(
         "all nodes have the replaced file",
         () => sandbox.logs().match(/reloaded \/run\/secrets/g)?.length === 3,
       );
-      await stop(nodes);
+      await stop(nodes.slice(1));
+      await eventually("a node alone is not ready", async () => (await readiness()) === 1);
+      assert.equal(await health(), 0);
+      await stop([first]);
       assert.equal(await health(), 1);
       assert.equal(await caucus((await up(11))[2], "kv get hello"), "world");
     }),

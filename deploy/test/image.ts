@@ -19,7 +19,7 @@ export interface Image {
   };
 }
 
-const PROGRAMS = ["/bin/sh", "/bin/ln", "/bin/rm", "/usr/bin/env", "/usr/bin/install"];
+const PROGRAMS = ["/bin/sh", "/bin/bash", "/bin/ln", "/bin/rm", "/usr/bin/env", "/usr/bin/install"];
 
 async function writeBase(root: string): Promise<void> {
   const programs = [process.execPath, ...PROGRAMS];

@@ -1,5 +1,6 @@
 /** A node can't start again without the files that it was given, and tools such as cp sync nothing. */
 import { open, stat } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
 import { CaucusError, type Logger, shellWord } from "@caucus/base";
 import { makeDurable, makePrivate } from "@caucus/base/private-files";
 import { type Environment, secretSourceOf } from "@caucus/cli-base";
@@ -46,13 +47,22 @@ async function keep(path: string, holdsSecret: boolean, logger: Logger): Promise
   const file = await open(path).catch(() => undefined);
   if (file === undefined) return;
   try {
-    // In a container, a folder that the node can't see may keep other users out.
-    if (holdsSecret && !makePrivate(file.fd))
-      logger.warn(
-        `${path} is open to every user of this machine, and the node can't change that; run: chmod o-rw ${shellWord(path)}`,
-      );
+    if (holdsSecret && !makePrivate(file.fd)) await reportOpen(path, logger);
     await makeDurable(path, () => file.sync());
   } finally {
     await file.close();
   }
+}
+
+/** A container sees only the mounted folder, and not those around it, which may keep other users out. */
+async function reportOpen(path: string, logger: Logger): Promise<void> {
+  const folder = dirname(resolve(path));
+  const [own, outer] = await Promise.all([stat(folder), stat(dirname(folder))]);
+  const [word, user] = [shellWord(path), process.getuid?.()];
+  if (own.dev !== outer.dev)
+    logger.info(`${path} is open to every user who can reach what is mounted at ${folder}`);
+  else
+    logger.warn(
+      `${path} is open to every user of this machine, and the node can't change that; run: chown ${user} ${word} && chmod 600 ${word}`,
+    );
 }
