@@ -15,6 +15,7 @@ export const ERROR_REASONS = {
   last_voter: "the only voter can't be removed",
   lease_exists: "a lease with this id exists already",
   leadership_changed: "the leader changed before the request took effect; try again",
+  memory_limit: "the node has too little memory for the request; ask for less, or give it more",
   no_claim: "the lease neither holds the lock nor waits for it; it may have released it already",
   no_credential: "the request has no token, JWT or client certificate",
   no_majority: "too few voters would be left to commit anything; the change can be forced",

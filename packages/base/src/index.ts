@@ -38,6 +38,14 @@ export {
 } from "./logger.ts";
 export { noteLag, takeLags } from "./loop-lag.ts";
 export {
+  guarded,
+  lastingRequestsMax,
+  onMemoryShort,
+  openCallsMax,
+  setMemoryShare,
+  wholeResponseBytesMax,
+} from "./memory-pressure.ts";
+export {
   extraCacheBytes,
   FULL_MEMORY_MB,
   MEMORY,

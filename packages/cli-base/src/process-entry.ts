@@ -7,6 +7,7 @@ export {
 } from "./process/garbage-collector.ts";
 export { bytesWithProgress, chunksOf, firstLine, interruptible } from "./process/interruptible.ts";
 export { isPipedInto, type JobProcess, processesOf, signalJob } from "./process/job-processes.ts";
+export { guardMemory } from "./process/memory-guard.ts";
 export { checkPorts, type WantedPort, whyNotListen } from "./process/port-check.ts";
 export {
   hasTerminal,

@@ -30,8 +30,7 @@ describe("a configured node", { concurrency: true }, () => {
       ...['cors_origins = ["https://app.example"]', "body_limit_bytes = 1024"],
     );
     await using node = startCaucus(["node", "--conf", file]);
-    await node.saw(/Press Ctrl\+C/);
-    assert.equal((await clusterView({ apiAddress })).leader?.id, 4);
+    await eventually("it leads", async () => (await clusterView({ apiAddress })).leader?.id === 4);
     const statusOf = async (path: string): Promise<number> =>
       (await ask({ apiAddress }, path)).status;
     assert.equal(await statusOf("/set_kv?key=a&value=b"), 200);
@@ -45,7 +44,7 @@ describe("a configured node", { concurrency: true }, () => {
     const headers = { Origin: "https://app.example" };
     const response = await fetch(`http://${apiAddress}/api/cluster`, { headers });
     assert.equal(response.headers.get("access-control-allow-origin"), "https://app.example");
-    assert.ok(!node.output().out.includes("/get?key"));
+    assert.equal(node.end, undefined);
   });
 
   it("S3-12: forwards no write of a follower when its file says so, wherever it is asked", async () => {
@@ -55,9 +54,9 @@ describe("a configured node", { concurrency: true }, () => {
       ...["node_id = 2", `join = ["${one[1]}"]`, 'storage = "memory"', "forward_writes = false"],
     );
     await using leader = startCaucus(["node", "--conf", one[0]]);
-    await leader.saw(/Press Ctrl\+C/);
+    await leader.saw(/listening on/);
     await using follower = startCaucus(["node", "--conf", two[0]]);
-    await follower.saw(/Press Ctrl\+C/);
+    await follower.saw(/listening on/);
     await eventually("the follower refuses", async () => {
       const { body, status } = await ask({ apiAddress: two[1] }, "/set", {
         json: { key: "a", value: "b" },
@@ -79,7 +78,7 @@ describe("a configured node", { concurrency: true }, () => {
     const first = startCaucus(["node", "--conf", file]);
     {
       await using node = first;
-      await node.saw(/✓ Raft node created successfully!/);
+      await node.saw(/listening on/);
       node.child.kill("SIGTERM");
       assert.equal((await node.ended).code, 0);
     }

@@ -1,7 +1,7 @@
 /** `caucus node`: runs one node until a signal, the end of its parent process, or a failure. */
 
 import { resolve } from "node:path";
-import { assert, formatAddress, type Logger, parseAddress, setMemory } from "@caucus/base";
+import { assert, formatAddress, type Logger, MEMORY, parseAddress, setMemory } from "@caucus/base";
 import {
   type CliCommand,
   type CommandContext,
@@ -18,6 +18,7 @@ import {
 } from "@caucus/cli-base/logger";
 import {
   checkPorts,
+  guardMemory,
   limitYoungGeneration,
   type StopSignal,
   tuneCollector,
@@ -43,7 +44,11 @@ import type { Addresses } from "./options/resolve-addresses.ts";
 import type { RunningMember, StartAgent, StartMember } from "./options/settings.ts";
 import { refuseTwoDirectories } from "./options/two-directories.ts";
 import { type Protection, startSecurity } from "./start-security.ts";
-import { createStartupMessages, type StartupMessages } from "./startup-messages.ts";
+import {
+  createStartupMessages,
+  isOfRaftCluster,
+  type StartupMessages,
+} from "./startup-messages.ts";
 
 /**
  * After this time, the process exits even if the shutdown is not complete. No acknowledged write is
@@ -65,13 +70,13 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
     check: checkNodeOptions,
     async run(given, context, _positionals, sources) {
       refuseTwoDirectories(given, sources);
-      const { sizes, sumMb, warning } = planMemory(given, sources);
-      const flags = { ...given, memoryMb: sumMb, uncommittedBytesMax: sizes.uncommitted };
+      const { scaled, sizes, warning } = planMemory(given, sources);
+      const flags = { ...given, ...scaled };
       setMemory(sizes);
       const ended = new AbortController();
       try {
         limitYoungGeneration(context.environment["NODE_OPTIONS"], ended.signal);
-        const starters = { startMember, startAgent };
+        const starters = { startMember, startAgent, hasBanner: isOfRaftCluster(sources) };
         const logger = loggerOf(flags, context, ended.signal);
         if (warning !== undefined) logger.warn(warning);
         return await runNode(await withAnyAddress(flags), context, starters, logger, ended.signal);
@@ -85,6 +90,7 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
 interface Starters {
   readonly startMember: StartMember;
   readonly startAgent: StartAgent;
+  readonly hasBanner: boolean;
 }
 
 /** How to start the node, once its addresses are known to be free. */
@@ -94,7 +100,7 @@ interface Plan {
   readonly start: (protection: Protection) => Promise<RunningMember>;
   /** Fields of the log line that reports where the node listens. */
   readonly facts: Readonly<Record<string, string | number>>;
-  /** Only for a member with a configuration file. */
+  /** Only for a member with a configuration file of `raft-cluster`. */
   readonly messages: StartupMessages | undefined;
 }
 
@@ -109,7 +115,8 @@ async function runNode(
     const stop = watchStop(flags);
     return await runGossipDemo({ flags, context, logger, start: starters.startAgent, stop });
   }
-  if (flags.logFile !== undefined && flags.logFormat !== "json") {
+  const isWatched = starters.hasBanner || context.stdout.isTTY === true;
+  if (isWatched && flags.logFile !== undefined && flags.logFormat !== "json") {
     context.stdout.write(`Logging to file: ${flags.logFile}\n`);
   }
   let plan = planOf(flags, context, starters, logger);
@@ -140,6 +147,7 @@ async function runNode(
     // Only now, because V8 would not take the code that was compiled ahead under other flags.
     tuneCollector();
     tuneCompiler();
+    if (MEMORY.sum > 0) guardMemory(MEMORY.sum, ended);
     announce(url, plan, member, logger);
     // A parent can't tell this from the port, where another process may answer.
     if (flags.exitWithParent) process.send?.({ listening: url }, () => {});
@@ -172,13 +180,14 @@ function loggerOf(
     format,
     colour: wantsColour(sink, environment.NO_COLOR),
     sink,
+    journalStream: environment["JOURNAL_STREAM"],
   });
 }
 
 function planOf(
   flags: NodeFlags,
   { stdout, version }: CommandContext,
-  { startAgent, startMember }: Starters,
+  { hasBanner, startAgent, startMember }: Starters,
   logger: ConsoleLogger,
 ): Plan {
   const logLevel = logger.level;
@@ -213,7 +222,7 @@ function planOf(
       ...(dataDirectory === undefined ? {} : { dataDir: dataDirectory }),
       ...memory,
     },
-    messages: flags.conf === undefined ? undefined : createStartupMessages(settings, say),
+    messages: hasBanner ? createStartupMessages(settings, say) : undefined,
   };
 }
 
@@ -241,7 +250,8 @@ async function runUntilStopped(
   const end = await Promise.race([requested, member.failed]);
   stopping.abort();
   messages?.stopping();
-  logger.info("stopping", { reason: typeof end === "string" ? end : end.message });
+  if (typeof end === "string") logger.info("stopping", { reason: end });
+  else logger.error("stopping", { reason: end.message });
   const limit = setTimeout(() => {
     logger.error("the shutdown took too long and was cut off", { limitMs: SHUTDOWN_LIMIT_MS });
     process.exit(EXIT_CODES.failure.code);

@@ -1,10 +1,11 @@
 /**
- * The messages that a node with a configuration file prints while it starts. They match the
- * messages of `raft-cluster`. None is printed before it is true. The HTTP server starts before
+ * The messages that a node with a configuration file of `raft-cluster` prints while it starts, as
+ * that system does. None is printed before it is true. The HTTP server starts before
  * there is a cluster, because the nodes may need its port to form one. The line that announces the
  * server comes later, when clients can write.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Sources } from "@caucus/cli-base";
 import type { Formation } from "@caucus/node";
 import type { MemberSettings, StartProgress } from "./options/settings.ts";
 
@@ -19,6 +20,11 @@ export interface StartupMessages {
 }
 
 const POLL_MS = 20;
+
+/** Its files have `raft_addr`, or that address in the section `raft`. Our own name is `rpc_addr`. */
+export function isOfRaftCluster({ rpcAddr }: Sources): boolean {
+  return rpcAddr?.kind === "file" && rpcAddr.key.startsWith("raft");
+}
 
 /** `say` is called with one line at a time, including empty ones. */
 export function createStartupMessages(

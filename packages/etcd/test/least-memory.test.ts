@@ -28,10 +28,10 @@ test("H219: the largest transactions of the largest values wait for each other, 
 test("H219: a sorted range beyond its budgets, and the largest revision of a watch, come whole", async () => {
   await using member = await startMember();
   await fill(member, "k/a", 16, 1.5 * MIB);
-  await fill(member, "k/b", 16, 1.5 * MIB);
+  await fill(member, "k/b", 5, 1.5 * MIB);
   const client = member.connect();
   const { kvs = [] } = await must(client, "Range", { ...under("k/"), sort_order: "DESCEND" });
-  const keys = [...numbered("k/a", 16), ...numbered("k/b", 16)];
+  const keys = [...numbered("k/a", 16), ...numbered("k/b", 5)];
   assert.deepEqual(
     kvs.map(({ key }) => key),
     keys.toReversed(),
@@ -43,5 +43,18 @@ test("H219: a sorted range beyond its budgets, and the largest revision of a wat
   await must(client, "DeleteRange", under("k/a"));
   assert.equal((await watch.next()).events?.length, 16);
   watch.cancel();
+  await member.isIdle();
+});
+
+test("H261: a sorted range that would not fit is refused with its remedies, which work", async () => {
+  await using member = await startMember();
+  await fill(member, "k/", 22, 1.5 * MIB);
+  const [client, sorted] = [member.connect(), { ...under("k/"), sort_target: "MOD" }];
+  await assert.rejects(
+    must(client, "Range", sorted),
+    /at most 33554432 bytes with this node's memory_mb; ask for less with a limit/,
+  );
+  assert.equal((await must(client, "Range", { ...sorted, limit: 3 })).kvs?.length, 3);
+  assert.equal((await must(client, "Range", under("k/"))).kvs?.length, 22);
   await member.isIdle();
 });

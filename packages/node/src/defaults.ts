@@ -39,7 +39,7 @@ export const NODE_OPTIONS: NumberOptions<NodeLimits, keyof NodeLimits> = {
     default: 100_000,
     max: 1_000_000,
     unit: "watches",
-    doc: "The maximum number of open watches on this node. Further clients must wait or use another node.",
+    doc: "The maximum number of open watches on this node. The default is lower if --memory-mb is below 2048. Further clients must wait or use another node.",
   },
   diskReserveBytes: {
     default: 0,

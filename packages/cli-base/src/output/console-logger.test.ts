@@ -1,5 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  fstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
@@ -30,6 +38,16 @@ describe("createConsoleLogger", () => {
     const { time, ...rest } = JSON.parse(lines[0] ?? "") as Record<string, unknown>;
     assert.match(String(time), /^\d{4}-\d\d-\d\dT/);
     assert.deepEqual(rest, { level: 30, index: 7, msg: "an info line" });
+  });
+
+  it("gives the journal the priority of each level", () => {
+    const { dev, ino } = fstatSync(1, { bigint: true });
+    let text = "";
+    const sink = { fd: 1, write: (line: string) => (text += line.slice(0, 4)) };
+    const options = { level: "debug", format: "auto", colour: false, sink } as const;
+    const logger = createConsoleLogger({ ...options, journalStream: `${dev}:${ino}` });
+    for (const level of ["debug", "info", "warn", "error"] as const) logger[level]("a line");
+    assert.equal(text, "<7>{<6>{<4>{<3>{");
   });
 
   it("is readable on a terminal, coloured only if told", () => {

@@ -1,5 +1,6 @@
 /** The log of a node: its format, its level and its file. */
 
+import { fstatSync } from "node:fs";
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
 import {
@@ -20,6 +21,7 @@ import { ExitError, systemCode } from "../command/exit-codes.ts";
 export interface TextSink {
   /** True for a terminal. */
   readonly isTTY?: boolean;
+  readonly fd?: number;
   write(text: string): unknown;
 }
 
@@ -28,7 +30,12 @@ export interface ConsoleLoggerOptions {
   readonly format: LogFormat;
   readonly colour: boolean;
   readonly sink: TextSink;
+  /** systemd's `JOURNAL_STREAM`. If it names the sink, each line begins with its priority. */
+  readonly journalStream?: string | undefined;
 }
+
+/** The priorities of syslog, by the levels of pino. The journal takes them off the lines. */
+const PRIORITIES: Readonly<Record<number, string>> = { 20: "<7>", 30: "<6>", 40: "<4>", 50: "<3>" };
 
 export interface ConsoleLogger extends Logger {
   readonly level: LogLevelSwitch;
@@ -42,9 +49,14 @@ export function createConsoleLogger(options: ConsoleLoggerOptions): ConsoleLogge
   const { format, sink } = options;
   const readable = format === "pretty" || (format === "auto" && sink.isTTY === true);
   const print = readable ? createLinePrinter(options.colour) : terminalText;
+  const hasPriorities = isJournal(options);
+  const write = (line: string): void => {
+    const priority = hasPriorities ? PRIORITIES[JSON.parse(line).level] : undefined;
+    sink.write(`${priority ?? ""}${print(line)}`);
+  };
   const log = pino(
     { level: options.level, base: null, timestamp: pino.stdTimeFunctions.isoTime },
-    { write: (line: string): void => void sink.write(print(line)) },
+    { write },
   );
   const level = {
     configured: options.level,
@@ -64,6 +76,13 @@ export function createConsoleLogger(options: ConsoleLoggerOptions): ConsoleLogge
     warn: (message: string, fields?: LogFields) => log.warn(fields, message),
     error: (message: string, fields?: LogFields) => log.error(fields, message),
   };
+}
+
+/** A process inherits the variable even if its output goes elsewhere. */
+function isJournal({ journalStream, sink }: ConsoleLoggerOptions): boolean {
+  if (journalStream === undefined || sink.fd === undefined) return false;
+  const { dev, ino } = fstatSync(sink.fd, { bigint: true });
+  return journalStream === `${dev}:${ino}`;
 }
 
 /** Until `ended`, SIGUSR2 switches to debug and back. SIGUSR1 would start the debugger of Node.js. */

@@ -24,11 +24,14 @@ const YOUNG_CAPACITY_MB = 8;
 /** V8 counts a young generation as three semi-spaces. It lowers this for a thread with a smaller limit. */
 const THREAD_SEMI_SPACE_MB = READER_YOUNG_GENERATION_MB / 3;
 
-/** Suits V8's garbage collector to a process that moves many bytes. */
-export function tuneCollector(): void {
-  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
+/** Suits V8's garbage collector to a process that moves many bytes. With a lower `share`, all threads collect sooner. */
+export function tuneCollector(share = 1): void {
+  const part = Math.max(share, 1 / 4);
+  setFlagsFromString(`--heap-growing-percent=${Math.round(part * HEAP_GROWTH_PERCENT)}`);
   if (process.versions.v8.startsWith("13."))
-    setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${YOUNG_CAPACITY_MB}`);
+    setFlagsFromString(
+      `--scavenger-max-new-space-capacity-mb=${Math.round(part * YOUNG_CAPACITY_MB)}`,
+    );
 }
 
 /**

@@ -11,6 +11,8 @@ const MEMBER = {
   memoryMb: undefined,
   bodyLimitBytes: 10 * MIB,
   uncommittedBytesMax: 64 * MIB,
+  watchesMax: 100_000,
+  connectionsMax: 4_096,
 };
 
 test("without a limit, however Node.js reports that, every part has its full size", (t) => {
@@ -18,19 +20,23 @@ test("without a limit, however Node.js reports that, every part has its full siz
   const sizes = { ...memorySizes(FULL_MEMORY_MB), sum: 0 };
   for (const none of [undefined, 0, 2 ** 63 - 4_096, 2 ** 64]) {
     limit.mock.mockImplementation(() => none as number);
-    assert.deepEqual(planMemory(MEMBER, {}), { sumMb: undefined, sizes, warning: undefined });
+    const plan = planMemory(MEMBER, {});
+    assert.deepEqual(
+      [plan.scaled.memoryMb, plan.sizes, plan.warning],
+      [undefined, sizes, undefined],
+    );
   }
 });
 
 test("the container's limit is the default, and a larger sum gets a warning", (t) => {
   t.mock.method(process, "constrainedMemory", () => 400 * MIB);
   const agent = planMemory({ ...MEMBER, id: undefined }, {});
-  assert.deepEqual([agent.sumMb, agent.warning], [419, undefined]);
+  assert.deepEqual([agent.scaled.memoryMb, agent.warning], [419, undefined]);
   const member = planMemory(MEMBER, {});
-  assert.equal(member.sumMb, MEMORY_MB_MIN.member);
+  assert.equal(member.scaled.memoryMb, MEMORY_MB_MIN.member);
   assert.match(`${member.warning}`, /limited to 419 MB of memory, but a member needs \d+;/);
   const given = planMemory({ ...MEMBER, memoryMb: 900 }, {});
-  assert.equal(given.sumMb, 900);
+  assert.equal(given.scaled.memoryMb, 900);
   assert.match(`${given.warning}`, /but --memory-mb is 900;/);
 });
 
@@ -53,11 +59,15 @@ test("the soft limit of cgroup v1 is no limit, although Node.js reports it", (t)
     files.set(`/sys/fs/cgroup/memory${group}/memory.soft_limit_in_bytes`, `${300 * MIB}\n`);
     files.set(`/sys/fs/cgroup/memory${group}/memory.limit_in_bytes`, `${hard}\n`);
     const plan = planMemory(MEMBER, {});
-    assert.deepEqual([plan.sumMb, plan.warning], [sumMb, undefined]);
+    assert.deepEqual([plan.scaled.memoryMb, plan.warning], [sumMb, undefined]);
   }
   heap.heap_size_limit = 259 * MIB;
   const short = planMemory(MEMBER, {});
-  assert.equal(short.sumMb, 542, "the parts must fit into the heap that Node.js has chosen");
+  assert.equal(
+    short.scaled.memoryMb,
+    542,
+    "the parts must fit into the heap that Node.js has chosen",
+  );
   assert.match(`${short.warning}`, /heap to 271 MB.*--max-old-space-size=1024$/);
 });
 
@@ -75,4 +85,22 @@ test("only a given sum beyond the full sizes enlarges the cache, and never beyon
   const extraOf = (memoryMb?: number) => planMemory({ ...MEMBER, memoryMb }, {}).sizes.extraCache;
   assert.deepEqual([undefined, FULL_MEMORY_MB, 3_048].map(extraOf), [0, 0, 500_000_000]);
   assert.ok(memorySizes().blockCache + extraOf(1_000_000) < 2 ** 32);
+});
+
+test("H261: the defaults for watches and connections follow the sum, and given values stay", (t) => {
+  t.mock.method(process, "constrainedMemory", () => 0);
+  const limitsOf = (flags: object, sources = {}): number[] => {
+    const { scaled } = planMemory({ ...MEMBER, ...flags }, sources);
+    return [scaled.watchesMax, scaled.connectionsMax];
+  };
+  const given = { kind: "flag", name: "any" };
+  assert.deepEqual(limitsOf({ memoryMb: 512 }), [25_000, 2_048]);
+  assert.deepEqual(limitsOf({ memoryMb: 1_024 }), [50_000, 4_096]);
+  assert.equal(limitsOf({ memoryMb: 320, id: undefined })[1], 4_096);
+  for (const limits of [
+    limitsOf({}),
+    limitsOf({ memoryMb: 2_048 }),
+    limitsOf({ memoryMb: 512 }, { watchesMax: given, connectionsMax: given }),
+  ])
+    assert.deepEqual(limits, [100_000, 4_096]);
 });

@@ -14,13 +14,14 @@ import type { Sources } from "@caucus/cli-base";
 import type { NodeFlags } from "./node-schema.ts";
 
 interface MemoryPlan {
-  /** Undefined without the option and without a limit. */
-  readonly sumMb: number | undefined;
   readonly sizes: MemorySizes;
+  /** The options whose defaults follow from the sum, which is undefined without the option and without a limit. */
+  readonly scaled: Pick<NodeFlags, "memoryMb" | Scaled>;
   readonly warning: string | undefined;
 }
 
-type MemoryFlags = Pick<NodeFlags, "id" | "memoryMb" | "bodyLimitBytes" | "uncommittedBytesMax">;
+type Scaled = "uncommittedBytesMax" | "watchesMax" | "connectionsMax";
+type MemoryFlags = Pick<NodeFlags, "id" | "memoryMb" | "bodyLimitBytes" | Scaled>;
 
 /** @throws CaucusError `invalid_argument` if the given sum is too small */
 export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
@@ -54,7 +55,16 @@ export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
     (sumMb ?? 0) > (limitMb ?? Infinity)
       ? `this process is limited to ${limitMb} MB of memory, but ${wanted} ${sumMb}; the system may kill it under load, so raise the limit`
       : undefined;
-  return { sumMb, sizes, warning: warning ?? (isHeapShort ? ofHeap : undefined) };
+  const part = (field: Scaled, fullAtMb: number): number =>
+    Math.floor(flags[field] * (isGiven(field) ? 1 : Math.min(1, (sumMb ?? Infinity) / fullAtMb)));
+  const scaled = {
+    memoryMb: sumMb,
+    uncommittedBytesMax: sizes.uncommitted,
+    watchesMax: part("watchesMax", FULL_MEMORY_MB),
+    // An agent has one port, and no storage beside it.
+    connectionsMax: part("connectionsMax", id === undefined ? leastMb : FULL_MEMORY_MB / 2),
+  };
+  return { sizes, scaled, warning: warning ?? (isHeapShort ? ofHeap : undefined) };
 }
 
 /** For no limit, Node.js reports undefined, 0, about 2 ** 63 or 2 ** 64, depending on its version and the cgroup's. */

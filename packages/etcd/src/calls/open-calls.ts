@@ -1,3 +1,4 @@
+import { openCallsMax } from "@caucus/base";
 import {
   CallSlots,
   ClientCounts,
@@ -19,7 +20,7 @@ const CROWDED = new Status("unavailable", "caucus: too many calls without a cred
 
 /** Limits the number of calls, and ends each at its deadline. */
 export class OpenCalls {
-  readonly backlog: ClientCounts = new ClientCounts(CALLS_MAX);
+  readonly backlog: ClientCounts = new ClientCounts(openCallsMax(CALLS_MAX));
   readonly #server: Server;
   readonly #connections: Connections;
   readonly #slots: CallSlots;
@@ -31,7 +32,7 @@ export class OpenCalls {
     const { strangers } = connections;
     this.#server = server;
     this.#connections = connections;
-    this.#slots = new CallSlots(CALLS_MAX, strangers);
+    this.#slots = new CallSlots(openCallsMax(CALLS_MAX), strangers);
     const series = server.metrics.series("caucus_etcd");
     const open = (): number => this.#slots.open + strangers.size;
     series.gauge("calls_open", "Open calls and streams of the etcd API.", open);
@@ -41,7 +42,7 @@ export class OpenCalls {
   take(exchange: Exchange, context: RequestContext): string | undefined {
     const { client, deadlineMs, standing } = context;
     const call = { client, standing, destroy: (): void => this.#preempt(exchange, client) };
-    if (!this.#slots.take(call)) return `${CALLS_MAX} calls may be open`;
+    if (!this.#slots.take(call)) return `${this.#slots.max} calls may be open`;
     if (standing !== "stranger" && this.#server.anybody === undefined)
       this.#connections.multiplexes(exchange.socket, standing);
     if (exchange.timeoutMs !== undefined) {

@@ -172,6 +172,13 @@ export function statusOf(thrown: unknown): Status {
   // etcd's fixed text for a full disk could not say how many keys would fit.
   if (reason === "deletion_too_large")
     return new Status("resourceExhausted", `caucus: ${message}`, code);
+  // Nor could that for too many requests name the limit. After code 14, clients try again.
+  if (reason === "memory_limit")
+    return new Status(
+      code === "overloaded" ? "unavailable" : "resourceExhausted",
+      `caucus: ${message}`,
+      code,
+    );
   const known = BY_CAUSE[reason] ?? BY_CAUSE[code];
   return known === undefined
     ? new Status(BY_CODE[code] ?? "internal", `caucus: ${message}`, code)

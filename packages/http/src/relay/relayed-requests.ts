@@ -2,7 +2,7 @@
 
 import type { Socket } from "node:net";
 import { FLEET_FEED, type RelayedRequest } from "@caucus/agent";
-import { assert, CaucusError } from "@caucus/base";
+import { assert, CaucusError, openCallsMax } from "@caucus/base";
 import type { CallStream } from "@caucus/grpc";
 import { CLIENT_FAULT_HEADER } from "@caucus/node";
 import {
@@ -66,7 +66,7 @@ export class RelayedRequests {
   readonly #entrance: Entrance;
   /** An agent's own calls never wait for those of its clients. */
   readonly #slots: readonly [ofClients: Slots, ofAgents: Slots];
-  readonly #backlog = new ClientCounts(2 * CALLS_MAX);
+  readonly #backlog = new ClientCounts(openCallsMax(2 * CALLS_MAX));
   #count = 0;
 
   /** Serves the routes that are registered in `app` later. `admitted` is told of each call that gets a place. */
@@ -84,11 +84,11 @@ export class RelayedRequests {
       uncountedBytes: UNCOUNTED_BYTES,
       memoryWaitMsMax: MEMORY_WAIT_MS_MAX,
     };
-    const slots = (): Slots => ({
+    const slots = (callsMax: number): Slots => ({
       wait: new CallSlots(WAITS_MAX, strangers),
-      other: new CallSlots(CALLS_MAX, strangers),
+      other: new CallSlots(callsMax, strangers),
     });
-    this.#slots = [slots(), slots()];
+    this.#slots = [slots(openCallsMax(CALLS_MAX)), slots(CALLS_MAX)];
     app.addHook("onRoute", (route) => {
       const { access, bodyLimit = SMALL_BODY_BYTES, config = {}, method, url } = route;
       const relayed = config.relayed === "json" ? jsonCall(app, route) : config.relayed;

@@ -1,6 +1,6 @@
 /** Connects the paths of reads and writes to a member. */
 
-import { CaucusError } from "@caucus/base";
+import { CaucusError, onMemoryShort } from "@caucus/base";
 import { readAppliedPosition } from "@caucus/kv";
 import { Renewals } from "../leases/renewals.ts";
 import type { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
@@ -41,6 +41,7 @@ export function memberPartsOf(
     () => node.lifecycle.active,
     node.storage.meter?.diskBytes,
   );
+  onMemoryShort(() => pages.shrink(), node.signal);
   const renewals = new Renewals({ ...node, administration, commitsEarly, require: active });
   return {
     ...node,

@@ -2,7 +2,7 @@
  * N360: keeps the ranges that are read in memory, in the bytes that were asked for. No write does anything for it:
  * a read first follows the events since the last one (docs/design/pages.md).
  */
-import { END_TEXT, latin1, MEMORY, partitionPoint } from "@caucus/base";
+import { END_TEXT, guarded, latin1, MEMORY, partitionPoint } from "@caucus/base";
 import {
   completeRecord,
   type EventPlace,
@@ -105,7 +105,7 @@ export class KeyPages {
   /** Undefined if the database must be read. Check `revisionProblem` and `checkPassed` first. */
   find(form: Form, query: RowsQuery, revision: number): FoundRows | undefined {
     const found = this.#follow() ? this.#find(form, query, spanOf(query), revision) : undefined;
-    this.#shrink();
+    this.shrink();
     return found;
   }
 
@@ -120,7 +120,7 @@ export class KeyPages {
       const isLate = !this.#follow() || table !== this.#table || revision < this.#recentSince;
       const loaded = { from: span.from, to: next ? latin1(next) : span.to };
       if (!isLate) this.#keep(name, loaded, rows, revision, admission === "proven");
-      this.#shrink();
+      this.shrink();
     };
   }
 
@@ -153,7 +153,7 @@ export class KeyPages {
         reached = page.to;
       }
     }
-    this.#shrink();
+    this.shrink();
     return { count, rest: reached < span.to ? { from: keyOf(reached), to: range.to } : undefined };
   }
 
@@ -320,11 +320,11 @@ export class KeyPages {
     }
   }
 
-  #shrink(): void {
+  shrink(): void {
     this.#table.shrinkTo(budgetBytes() * (1 - RECENT_SHARE));
   }
 }
 
 function budgetBytes(): number {
-  return THRESHOLDS.page.budgetBytes ?? MEMORY.pages;
+  return THRESHOLDS.page.budgetBytes ?? guarded(MEMORY.pages);
 }

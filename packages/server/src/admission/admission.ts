@@ -1,4 +1,4 @@
-import { CaucusError } from "@caucus/base";
+import { CaucusError, guarded, lastingRequestsMax } from "@caucus/base";
 import { type Caller, type MemberApi, type Standing, standingOf } from "@caucus/node";
 import type { Auditor } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
@@ -51,6 +51,8 @@ export class Admission {
   readonly #parts: AdmissionParts;
   readonly #log: RequestLog;
   #refused = 0;
+  /** About the most that were open of late. Many end together, and then come again. */
+  #lastingBefore = 0;
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
@@ -222,6 +224,7 @@ export class Admission {
 
   /** A wait checks its permissions again when it ends, and may be a write. */
   #follow(context: RequestContext): void {
+    if (isThrottled(context.route)) this.#limitLasting(context.entrance.server.lasting.size);
     context.endWithConnection();
     if (context.isWaiting) this.countAsWatch(context);
     else if (context.call !== undefined) {
@@ -235,9 +238,24 @@ export class Admission {
     }
   }
 
-  #overloaded(limit: string): CaucusError {
+  /**
+   * H261: a node that is nearly full takes no more of them than it had before, or than a quarter of its limit.
+   * It takes no fewer, because a client of Consul loses its lock when its next blocking query fails.
+   */
+  #limitLasting(open: number): void {
+    const full = lastingRequestsMax();
+    const isNearlyFull = guarded(1) === 0;
+    const max = isNearlyFull ? Math.max(full / 4, this.#lastingBefore) : full;
+    if (open >= max) {
+      const limit = `${max} streams and waiting requests may be open now with this node's memory_mb; use another node, or give this one more memory`;
+      throw this.#overloaded(limit, "memory_limit");
+    }
+    if (!isNearlyFull) this.#lastingBefore = Math.max(open + 1, this.#lastingBefore - 1);
+  }
+
+  #overloaded(limit: string, reason?: "memory_limit"): CaucusError {
     this.#refused++;
-    return CaucusError.overloaded(limit, { outcome: "not_applied" });
+    return CaucusError.overloaded(limit, { outcome: "not_applied", reason });
   }
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { test } from "node:test";
-import { MEMORY_MB_MIN, memorySizes, setMemory, silentLogger } from "@caucus/base";
+import { MEMORY_MB_MIN, memorySizes, setMemory, setMemoryShare, silentLogger } from "@caucus/base";
 import { createBudgets, VIEW_BYTES } from "./budgets.ts";
 import { Reservation } from "./reservation.ts";
 
@@ -40,4 +40,28 @@ test("H104: a stranger has only its own memory, and a guest borrows at most half
   assert.deepEqual([stranger.length, guest.length, user.length], [4, 16 + 4, 16]);
   for (const reservation of guest) reservation.close();
   assert.deepEqual([of.guest.answers.bytes, fill("user").length], [0, 16]);
+});
+
+test("H260: near the limit, large messages go one at a time, and small ones and views as before", async (t) => {
+  t.after(() => setMemoryShare(1));
+  const { user } = createBudgets(10 * MIB, silentLogger).of;
+  const socket = new Socket();
+  const fill = (use: keyof typeof user, bytes: number): Reservation[] =>
+    Array.from({ length: 8 }, () => new Reservation(user[use], socket)).filter((each) =>
+      each.tryHold(bytes),
+    );
+  setMemoryShare(1 / 16);
+  assert.equal(fill("feeds", MIB).length, 4);
+  setMemoryShare(0);
+  for (const use of ["requests", "answers", "slots"] as const) {
+    const held = fill(use, MIB);
+    assert.equal(held.length, 1, use);
+    const next = new Reservation(user[use], socket).hold(MIB);
+    assert.equal(user[use].waiting, 1);
+    held[0]?.close();
+    await next;
+  }
+  for (const use of ["requests", "answers", "views"] as const)
+    assert.equal(fill(use, VIEW_BYTES).length, 8, use);
+  assert.equal(fill("events", 3 * MIB).length, 8, "a revision can be joined");
 });

@@ -47,26 +47,38 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
       of,
       bytesMax,
       clientBytesMax: bytesMax / 2,
+      isGuarded: true,
       logger,
       nowMs: () => performance.now(),
       ...options,
     });
-  const unread = (of: string, bytesMax: number, clientBytesMax = bytesMax / 2): MemoryBudget =>
-    budget(of, bytesMax, { clientBytesMax, idleMsMax: 5_000 });
+  const unread = (of: string, bytesMax: number): MemoryBudget =>
+    budget(of, bytesMax, { idleMsMax: 5_000 });
+  // With less, a revision that is being joined could wait for memory that it holds itself.
+  const events = (of: string): MemoryBudget =>
+    budget(of, MEMORY.events, {
+      clientBytesMax: CLIENT_EVENT_BYTES,
+      idleMsMax: 5_000,
+      isGuarded: false,
+    });
   const onePool = (
     of: string,
     bytesMax: number,
     clientBytesMax: number,
-    idleMsMax = 5_000,
-  ): MemoryBudget => budget(of, bytesMax, { clientBytesMax, idleMsMax, hasOnePool: true });
-  const spare = onePool("gathered lists", MEMORY.gathered, MEMORY.gathered, SPARE_IDLE_MS);
+    options = {},
+  ): MemoryBudget =>
+    budget(of, bytesMax, { clientBytesMax, idleMsMax: 5_000, hasOnePool: true, ...options });
+  const spare = onePool("gathered lists", MEMORY.gathered, MEMORY.gathered, {
+    idleMsMax: SPARE_IDLE_MS,
+  });
   const ofLists = (
     of: string,
     bytes: number,
     clientBytes: number,
   ): Record<ListUse, MemoryBudget> => ({
     lists: onePool(`pages of ${of}`, bytes / 2, clientBytes / 2),
-    views: onePool(of, bytes / 2, clientBytes / 2),
+    // With fewer, short lists would wait for slow downloads.
+    views: onePool(of, bytes / 2, clientBytes / 2, { isGuarded: false }),
     slots: onePool(`reads of ${of}`, bytes, Math.min(bytes / 2, clientBytes)),
     lateSlots: onePool(`reads of ${of}`, bytes / 2, bytes / 4),
     spare,
@@ -76,12 +88,13 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
   const user = {
     requests: budget("large requests", requestBytes),
     answers: unread("large responses that clients have not read", MEMORY.answers),
-    events: unread("events that clients have not read", MEMORY.events, CLIENT_EVENT_BYTES),
+    events: events("events that clients have not read"),
     feeds: unread("pages that agents have not read", MEMORY.answers),
     forwarded: onePool(
       "responses that this agent passes on",
       MEMORY.forwarded,
       clientShareOf(MEMORY.forwarded),
+      { isGuarded: false },
     ),
     ...ofLists("streamed lists", MEMORY.lists, clientShareOf(MEMORY.lists)),
   };
@@ -89,7 +102,7 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
   const withoutCredential = (): Budgets["of"]["user"] => ({
     requests: budget("large requests without a credential", anonymous),
     answers: unread("responses to callers without a credential", anonymous),
-    events: unread("events for callers without a credential", MEMORY.events, CLIENT_EVENT_BYTES),
+    events: events("events for callers without a credential"),
     feeds: user.feeds,
     forwarded: user.forwarded,
     ...ofLists("lists for callers without a credential", anonymousLists, anonymousLists / 4),

@@ -6,7 +6,7 @@ import type { Channel } from "./read-progress.ts";
 /**
  * H29, H31: limits the memory held for clients. A `Reservation` takes it from one of three pools, so
  * that no message waits for much larger ones: up to a 256th of `bytesMax`, up to a quarter, and beyond.
- * The first pool has a quarter of the limits. `take` and its companions use the second.
+ * The first pool has a quarter of the limits, and is never guarded. `take` and its companions use the second.
  */
 export class MemoryBudget {
   readonly bytesMax: number;
@@ -19,7 +19,12 @@ export class MemoryBudget {
 
   constructor(options: MemoryBudgetOptions) {
     const { bytesMax, clientBytesMax } = options;
-    const small = { ...options, bytesMax: bytesMax / 4, clientBytesMax: clientBytesMax / 4 };
+    const small = {
+      ...options,
+      bytesMax: bytesMax / 4,
+      clientBytesMax: clientBytesMax / 4,
+      isGuarded: false,
+    };
     this.bytesMax = bytesMax;
     this.#hasOnePool = options.hasOnePool === true;
     this.#pools = [new MemoryPool(small), new MemoryPool(options), new MemoryPool(options)];

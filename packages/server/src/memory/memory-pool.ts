@@ -1,4 +1,4 @@
-import { ByteBudget, type Logger } from "@caucus/base";
+import { ByteBudget, guarded, type Logger } from "@caucus/base";
 import { clientNetwork } from "../limits/client-network.ts";
 import { type Channel, ReadProgress } from "./read-progress.ts";
 
@@ -21,6 +21,8 @@ export interface MemoryBudgetOptions {
   readonly idleMsMax?: number;
   /** Whether all sizes share one pool. */
   readonly hasOnePool?: boolean;
+  /** H260: whether the total shrinks while the process is near its limit. */
+  readonly isGuarded?: boolean;
   readonly logger: Logger;
   /** Monotonic. */
   readonly nowMs: () => number;
@@ -90,11 +92,11 @@ export class MemoryPool {
 
   /** Whether `bytes` more would leave half of each limit free. */
   canLend({ remoteAddress }: Channel, bytes: number): boolean {
-    const { bytesMax, clientBytesMax } = this.#options;
+    const { clientBytesMax } = this.#options;
     const ofClient = this.#clients.get(clientNetwork(remoteAddress)) ?? 0;
     return (
       this.waiting === 0 &&
-      this.bytes + bytes <= bytesMax / 2 &&
+      this.bytes + bytes <= this.#bytesMax / 2 &&
       ofClient + bytes <= clientBytesMax / 2
     );
   }
@@ -180,17 +182,26 @@ export class MemoryPool {
   }
 
   #limitReached(client: string, bytes: number): Limit | undefined {
-    const { bytesMax, clientBytesMax, of } = this.#options;
+    const { clientBytesMax, of } = this.#options;
     const ofClient = this.#clients.get(client) ?? 0;
     if (ofClient > 0 && ofClient + bytes > clientBytesMax) {
       return { client, text: `${of} can use at most ${clientBytesMax} bytes per client` };
     }
-    return this.bytes === 0 || this.bytes + bytes <= bytesMax ? undefined : this.#total();
+    return this.bytes === 0 || this.bytes + bytes <= this.#bytesMax ? undefined : this.#total();
+  }
+
+  get #bytesMax(): number {
+    const { bytesMax, isGuarded } = this.#options;
+    return isGuarded === true ? guarded(bytesMax) : bytesMax;
   }
 
   #total(): Limit {
     const { bytesMax, of } = this.#options;
-    return { client: undefined, text: `${of} can use at most ${bytesMax} bytes in total` };
+    const why = this.#bytesMax < bytesMax ? " while the node is near its limit of memory_mb" : "";
+    return {
+      client: undefined,
+      text: `${of} can use at most ${this.#bytesMax} bytes in total${why}`,
+    };
   }
 
   /**

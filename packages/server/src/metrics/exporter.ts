@@ -1,4 +1,4 @@
-import { assert, MEMORY, type RoomCounts } from "@caucus/base";
+import { assert, guarded, MEMORY, type RoomCounts } from "@caucus/base";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
 import { Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
@@ -123,8 +123,13 @@ export class Exporter {
     series.gauge("time_seconds", "The wall clock of this node.", () => Date.now() / 1_000);
     series.gauge(
       "memory_limit_bytes",
-      "The sum that sizes budgets and caches; 0 without one.",
+      "The memory within which the node stays; 0 without a limit.",
       () => MEMORY.sum,
+    );
+    series.gauge(
+      "memory_share",
+      "The part of its caches and budgets that the node uses now: 1, or less near its memory limit.",
+      () => guarded(1),
     );
     series.gaugeBy("info", "Always 1; the label is the version of Caucus.", "version", () => [
       [this.#status.version, 1],

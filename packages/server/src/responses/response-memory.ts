@@ -1,4 +1,4 @@
-import { CaucusError } from "@caucus/base";
+import { CaucusError, wholeResponseBytesMax } from "@caucus/base";
 import type { RequestContext } from "../context/request-context.ts";
 import { SLOT_BYTES, VIEW_BYTES } from "../memory/budgets.ts";
 import type { Reservation } from "../memory/reservation.ts";
@@ -36,6 +36,11 @@ export interface Building {
 
 export function bytesIn(pieces: readonly Uint8Array[]): number {
   return pieces.reduce((sum, { length }) => sum + length, 0);
+}
+
+function tooLarge(): CaucusError {
+  const message = `a response that can't be streamed can have at most ${wholeResponseBytesMax()} bytes with this node's memory_mb; ask for less with a limit or a filter, leave out the sorting, or give the node more memory`;
+  return new CaucusError("invalid_argument", message, { reason: "memory_limit" });
 }
 
 /**
@@ -90,10 +95,11 @@ export class ResponseMemory {
   /**
    * For a response that stays whole, and has so many bytes by now. It reserves ahead in large steps, so
    * that few builds are dropped.
-   * @throws a shortage
+   * @throws a shortage, or CaucusError `invalid_argument` if it can never fit
    */
   require(bytes: number): void {
     this.context.check();
+    if (bytes > wholeResponseBytesMax()) throw tooLarge();
     this.#bytes = bytes;
     if (this.#isExclusive) this.count(Math.max(bytes, PAGE_BYTES));
     if (bytes <= this.context.entrance.uncountedBytes || this.tryCover(bytes)) return;

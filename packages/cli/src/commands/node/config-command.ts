@@ -99,9 +99,9 @@ async function runShow(
 
 /** Throws CaucusError `invalid_argument` if the node would refuse to start with these settings. */
 function settingsOf(flags: ShowFlags, version: string, sources: Sources): readonly Shown[] {
-  const { sizes, sumMb } = planMemory(flags, sources);
+  const { scaled } = planMemory(flags, sources);
   const derived = derivedValues(flags, version);
-  const sized: typeof derived = { memoryMb: sumMb, uncommittedBytesMax: sizes.uncommitted };
+  const sized: typeof derived = scaled;
   const services = declaredServices(flags.services).map(describeService);
   return Object.keys(NODE_SCHEMA).map((field) => {
     const source = sources[field] ?? { kind: "default" };

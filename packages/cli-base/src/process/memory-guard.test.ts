@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { guarded, onMemoryShort } from "@caucus/base";
+import { eventually, needs } from "@caucus/base/testing";
+import { guardMemory, shareAt } from "./memory-guard.ts";
+
+const MB = 1_000_000;
+
+test("H260: the share is whole far from the limit, and falls in steps to nothing", () => {
+  const shares = [100, 200, 250, 300, 370, 390, 600].map((mb) => shareAt(mb * MB, 512 * MB));
+  assert.deepEqual(shares, [1, 1, 1 / 2, 1 / 8, 1 / 8, 0, 0]);
+});
+
+test("H260: caches shrink only near the limit, and until the guard ends", needs("/proc"), (t) => {
+  let shrunk = 0;
+  onMemoryShort(() => shrunk++, t.signal);
+  const under = (limitMb: number): number[] => {
+    const ending = new AbortController();
+    guardMemory(limitMb * MB, ending.signal);
+    const seen = [guarded(8), shrunk];
+    ending.abort();
+    return [...seen, guarded(8)];
+  };
+  assert.deepEqual(under(1_000_000), [8, 0, 8]);
+  assert.deepEqual(under(65), [0, 1, 8]);
+});
+
+test("H260: near the limit, old buffers are collected", needs("/proc"), async (t) => {
+  const buffers = (): number => process.memoryUsage().arrayBuffers;
+  let held: Buffer | undefined = Buffer.alloc(30 * MB);
+  const gone = new WeakRef(held);
+  await new Promise(setImmediate);
+  held = undefined;
+  const before = buffers();
+  guardMemory(65 * MB, t.signal);
+  await eventually("it is freed", () => buffers() < before - 20 * MB, 3_000);
+  assert.equal(gone.deref(), undefined);
+});

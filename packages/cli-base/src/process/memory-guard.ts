@@ -1,0 +1,90 @@
+/** H260: keeps a process within its memory (docs/design/overload.md#the-guard). */
+import { existsSync, readFileSync } from "node:fs";
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { decodeText, setMemoryShare } from "@caucus/base";
+import { tuneCollector } from "./garbage-collector.ts";
+
+const STATUS = "/proc/self/status";
+/** The resident pages of Node.js and of the libraries. */
+const PROGRAM_BYTES = 64_000_000;
+/** Parts of the rest of the limit. The share falls in steps between the first two, and is 0 from the last. */
+const [FIRST_MARK, SECOND_MARK, LAST_MARK] = [0.45, 0.65, 0.85];
+/** The allocator may keep a process above the second mark for good, so it has one step left there. */
+const STEPS = 8;
+
+/** A process hardly grows faster, so the next look can wait until the first mark could be reached. */
+const BYTES_PER_MS = 1_000_000;
+const [LOOK_MS_MIN, LOOK_MS_MAX] = [10, 1_000];
+
+/** Near the limit, so much new garbage is collected at once. V8 would let 64 MB of buffers pile up, and more while it marks. */
+const GARBAGE_BYTES = 20_000_000;
+/** Such a collection stops the process, so a larger heap is left to V8. */
+const COLLECTED_HEAP_BYTES_MAX = 200_000_000;
+
+/** The share of caches and budgets for a process that has so much anonymous memory. */
+export function shareAt(usedBytes: number, limitBytes: number): number {
+  const used = usedBytes / (limitBytes - PROGRAM_BYTES);
+  const steps = Math.ceil((STEPS * (SECOND_MARK - used)) / (SECOND_MARK - FIRST_MARK));
+  return used >= LAST_MARK ? 0 : Math.max(1, Math.min(steps, STEPS)) / STEPS;
+}
+
+/** Until `ended`. Only Linux tells anonymous memory from the mapped files of LMDB, which it can take back. */
+export function guardMemory(limitBytes: number, ended: AbortSignal): void {
+  if (!existsSync(STATUS)) return;
+  const collector = new Collector();
+  let share = 1;
+  let timer: NodeJS.Timeout;
+  const apply = (next: number): void => {
+    if (next === share) return;
+    share = next;
+    setMemoryShare(share);
+    tuneCollector(share);
+  };
+  const look = (): void => {
+    // Collecting takes at most a fifth of the time, or half of it at the last mark.
+    if (share < 1) collector.collectIfDue(share > 0 ? 4 : 1);
+    const usedBytes = anonymousBytes();
+    apply(shareAt(usedBytes, limitBytes));
+    const freeMs = (FIRST_MARK * (limitBytes - PROGRAM_BYTES) - usedBytes) / BYTES_PER_MS;
+    timer = setTimeout(look, Math.max(LOOK_MS_MIN, Math.min(freeMs, LOOK_MS_MAX))).unref();
+  };
+  look();
+  ended.addEventListener("abort", () => {
+    clearTimeout(timer);
+    apply(1);
+  });
+}
+
+function anonymousBytes(): number {
+  return 1_024 * Number(/RssAnon:\s*(\d+)/.exec(decodeText(readFileSync(STATUS)))?.[1] ?? 0);
+}
+
+class Collector {
+  #collect: (() => void) | undefined;
+  /** The least that was held since the last collection. */
+  #keptBytes = 0;
+  #nextMs = 0;
+
+  /** The next collection waits `restFactor` times as long as this one has taken. */
+  collectIfDue(restFactor: number): void {
+    const beganMs = performance.now();
+    if (beganMs < this.#nextMs) return;
+    const { buffers, heap } = heldBytes();
+    this.#keptBytes = Math.min(this.#keptBytes, heap + buffers);
+    if (heap + buffers < this.#keptBytes + GARBAGE_BYTES || heap > COLLECTED_HEAP_BYTES_MAX) return;
+    if (this.#collect === undefined) setFlagsFromString("--expose-gc");
+    this.#collect ??= runInNewContext("gc") as () => void;
+    this.#collect();
+    this.#keptBytes = heap + buffers;
+    const endedMs = performance.now();
+    this.#nextMs = endedMs + restFactor * (endedMs - beganMs);
+  }
+}
+
+/** Without the young generation, which has a fixed size, and which small requests fill all the time. */
+function heldBytes(): { readonly heap: number; readonly buffers: number } {
+  const { external_memory, used_heap_size } = getHeapStatistics();
+  const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+  return { heap: used_heap_size - (young?.space_used_size ?? 0), buffers: external_memory };
+}
