@@ -17,6 +17,7 @@ import { benchLarge } from "./large-store/large-bench.ts";
 import { benchLeave } from "./large-store/leave-bench.ts";
 import { benchMove } from "./large-store/move-bench.ts";
 import { benchHeavy } from "./lists/heavy-bench.ts";
+import { benchMemory } from "./memory/memory-bench.ts";
 import { benchChurn } from "./old-store/churn-bench.ts";
 import { benchCommit, benchProduct } from "./product/product-bench.ts";
 import { printMedians } from "./product/runs.ts";
@@ -46,6 +47,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   leave: benchLeave,
   limping: benchLimping,
   medians: printMedians,
+  memory: benchMemory,
   record: recordResults,
   registry: benchRegistry,
   "registry-scale": benchRegistryScale,

@@ -88,9 +88,13 @@ export class SlowDownload {
     stream.then(pace, () => {});
   }
 
-  async finish(): Promise<number> {
+  stop(): void {
     this.#isFinishing = true;
     clearInterval(this.#timer);
+  }
+
+  async finish(): Promise<number> {
+    this.stop();
     return this.bytes + (await drain(await this.#stream));
   }
 }

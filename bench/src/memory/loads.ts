@@ -1,0 +1,168 @@
+/** The loads of `npm run bench memory`, each of which runs until its mix ends. */
+import { randomBytes } from "node:crypto";
+import type { Readable } from "node:stream";
+import { finished } from "node:stream/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import { SlowDownload } from "../slow/downloads.ts";
+import type { Draw } from "../wide/input.ts";
+import {
+  type Client,
+  ConsulClient,
+  GatewayClient,
+  GrpcClient,
+  OwnClient,
+  type Port,
+  Refusal,
+} from "./ways.ts";
+
+/** The prefix, the number of keys and the size of their values. The keys are numbered from 100,000. */
+export const STORED = { big: ["big/", 480, 500_000], small: ["small/", 100_000, 1_000] } as const;
+export const DOOMED = ["doomed/", 100_000, 100] as const;
+
+const ADDRESSES = 4;
+const SLOW_BYTES_PER_SECOND = 50_000;
+const RETRY_PAUSE_MS = 500;
+const VALUE: Buffer = randomBytes(1_400_000);
+
+export interface Ports {
+  readonly member: Port;
+  readonly etcd: Port;
+  readonly agent: Port;
+}
+
+export const WAYS: readonly (readonly [keyof Ports, new (port: Port, from: string) => Client])[] = [
+  ["etcd", GrpcClient],
+  ["etcd", GatewayClient],
+  ["member", OwnClient],
+  ["member", ConsulClient],
+  ["agent", OwnClient],
+  ["agent", ConsulClient],
+];
+const [ONLY_GRPC, ONLY_ETCD] = [1, 2];
+
+/** The clients of one mix, and what they were told. */
+export class Mix {
+  answered = 0;
+  /** How often each was seen, by its text without the numbers. */
+  readonly refusals: Map<string, number> = new Map();
+  readonly failures: Map<string, number> = new Map();
+  /** That of the store when the mix began. */
+  readonly revision: number;
+  readonly ended: Promise<void>;
+  isOver = false;
+  readonly #ports: Ports;
+  readonly #draw: Draw;
+
+  constructor(ports: Ports, draw: Draw, revision: number, seconds: number) {
+    [this.#ports, this.#draw, this.revision] = [ports, draw, revision];
+    this.ended = sleep(1_000 * seconds).then(() => {
+      this.isOver = true;
+    });
+  }
+
+  below(count: number): number {
+    return Math.floor(count * (this.#draw.fractions(1)[0] as number));
+  }
+
+  /** The prefix of 10 ** `digits` stored keys, or of as many as there are. */
+  prefixOf([prefix, keys]: readonly [string, number, number], digits: number): string {
+    return `${prefix}${100_000 + this.below(keys)}`.slice(0, prefix.length + 6 - digits);
+  }
+
+  /** So many clients repeat their request until the mix ends. They take turns in the first `ways`. */
+  async crowd(count: number, ask: Ask, ways: number = WAYS.length): Promise<void> {
+    const first = this.below(ways);
+    const run = async (at: number): Promise<void> => {
+      while (!this.isOver) await this.once(ask, (first + at) % ways, at);
+    };
+    await Promise.all(Array.from({ length: count }, (_, at) => run(at)));
+  }
+
+  async once(ask: Ask, way: number = this.below(WAYS.length), at = 0): Promise<void> {
+    const [to, WayClient] = WAYS[way] as (typeof WAYS)[number];
+    const address = `127.0.0.${1 + (Math.floor(at / WAYS.length) % ADDRESSES)}`;
+    const client = new WayClient(this.#ports[to], address);
+    try {
+      await ask(client, at);
+      this.answered++;
+    } catch (error) {
+      const seen = error instanceof Refusal ? this.refusals : this.failures;
+      const said = `${to}, ${WayClient.name}: ${(error as Error).message.slice(0, 300)}`;
+      const text = said.replace(/\d{4,}/g, "N");
+      seen.set(text, (seen.get(text) ?? 0) + 1);
+      await sleep(RETRY_PAUSE_MS);
+    } finally {
+      client.close();
+    }
+  }
+
+  /** Reads until the answer or the mix ends. */
+  async follow(opening: Promise<Readable>, isSlow = false): Promise<void> {
+    const slow = isSlow ? new SlowDownload(opening, SLOW_BYTES_PER_SECOND) : undefined;
+    const read = opening.then((answer) => finished(slow ? answer : answer.resume()));
+    await Promise.race([read, this.ended]).finally(() => slow?.stop());
+  }
+}
+
+type Ask = (client: Client, at: number) => Promise<unknown>;
+
+async function whole(opening: Promise<Readable>): Promise<void> {
+  await finished((await opening).resume());
+}
+
+const { big, small } = STORED;
+
+export const LOADS: Readonly<Record<string, (mix: Mix) => Promise<void>>> = {
+  sorted: (mix) =>
+    mix.crowd(
+      4,
+      (client, at) =>
+        whole(client.list(at < 2 ? mix.prefixOf(big, 1 + mix.below(3)) : "small/1", true)),
+      ONLY_ETCD,
+    ),
+  puts: (mix) =>
+    mix.crowd(250, (client, at) =>
+      whole(client.put(`hot/${at}`, at % 5 === 0 ? VALUE : VALUE.subarray(0, 500_000))),
+    ),
+  gets: (mix) =>
+    mix.crowd(500, (client) => {
+      const key = mix.prefixOf(big, 0);
+      return whole(mix.below(2) === 0 ? client.get(key) : client.list(key));
+    }),
+  lists: (mix) =>
+    mix.crowd(60, (client) => {
+      const kind = mix.below(3);
+      if (kind === 0) return whole(client.transact(mix.prefixOf(small, 3)));
+      return whole(client.list(kind === 1 ? mix.prefixOf(small, 4) : mix.prefixOf(big, 1)));
+    }),
+  slow: (mix) =>
+    mix.crowd(200, (client, at) =>
+      mix.follow(client.list(at % 5 === 0 ? mix.prefixOf(big, 2) : mix.prefixOf(small, 4)), true),
+    ),
+  /** Some replay the large values, and the others follow the puts. */
+  watches: (mix) =>
+    mix.crowd(200, (client, at) => {
+      const isReplay = at % 5 === 0;
+      const prefix = isReplay ? mix.prefixOf(big, 2) : `hot/${at}`;
+      return mix.follow(client.watch(prefix, isReplay ? 1 : mix.revision), at % 7 < 3);
+    }),
+  "idle-watches": (mix) =>
+    mix.crowd(
+      100,
+      (client, at) => mix.follow((client as GrpcClient).watch(`idle/${at}/`, mix.revision, 1_000)),
+      ONLY_GRPC,
+    ),
+  connections: (mix) =>
+    mix.crowd(6_000, (client, at) => mix.follow(client.watch(`idle/${at}/`, mix.revision))),
+  calls: (mix) =>
+    mix.crowd(
+      16,
+      (client) => {
+        const open = (): Promise<void> => mix.follow(client.watch("idle/", mix.revision));
+        return Promise.allSettled(Array.from({ length: 1_000 }, open)).then(() => mix.ended);
+      },
+      ONLY_GRPC,
+    ),
+  backup: (mix) => mix.crowd(2, (client) => mix.follow(client.backup())),
+  deletion: (mix) => mix.once((client) => whole(client.remove(DOOMED[0]))),
+};

@@ -1,0 +1,50 @@
+/** One member with its etcd port, and an agent with the least memory. */
+import { MEMORY_MB_MIN } from "@caucus/base";
+import { freePorts } from "@caucus/base/testing";
+import { type NodeProcess, RegistryCluster } from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
+import { targetOf } from "../load/http-load.ts";
+import { completeReserve } from "../systems/caucus-system.ts";
+import { GrpcDriver } from "../wide/drivers/grpc-driver.ts";
+import type { Ports } from "./loads.ts";
+
+export interface StageOptions {
+  readonly memoryMb: number;
+  readonly hasSecret: boolean;
+  readonly storage: string;
+  /** The script that the nodes run. */
+  readonly program: string;
+}
+
+export interface Stage {
+  readonly cluster: RegistryCluster;
+  readonly member: NodeProcess;
+  readonly ports: Ports;
+  /** A client of the member that prepares the loads. */
+  readonly keeper: GrpcDriver;
+}
+
+export async function withStage(
+  { hasSecret, memoryMb, program, storage }: StageOptions,
+  body: (stage: Stage) => Promise<void>,
+): Promise<void> {
+  const [etcdPort = 0] = await freePorts(1);
+  await using cluster = await RegistryCluster.start({
+    program,
+    flags: [`--memory-mb=${memoryMb}`, `--storage=${storage}`],
+    formedBy: () => ["--bootstrap", "--gossip-look-ms=0", `--etcd-addr=127.0.0.1:${etcdPort}`],
+    ...(hasSecret && { secret: createSecret() }),
+  });
+  const member = cluster.members.node(1);
+  await completeReserve(member);
+  const agent = await cluster.addAgent("agent", [`--memory-mb=${MEMORY_MB_MIN.agent}`], program);
+  const rights = ["read,write,delete=*", "backup"];
+  const token = hasSecret ? await cluster.token("bench", ...rights) : undefined;
+  const ports = {
+    member: { port: targetOf(member).port, token, usesTls: hasSecret },
+    etcd: { port: etcdPort, token, usesTls: hasSecret },
+    agent: { port: targetOf(agent).port, token, usesTls: false },
+  };
+  const keeper = new GrpcDriver({ httpPort: 0, etcdPort, dnsPort: 0, token, ca: token && "" });
+  await body({ cluster, member, ports, keeper }).finally(() => keeper.close());
+}
