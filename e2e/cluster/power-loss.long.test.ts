@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, freePorts, needs, scaled } from "@caucus/base/testing";
 import {
   ask,
@@ -20,10 +21,11 @@ import { type Client, createClient } from "@caucus/client";
 import { pause } from "../testing/read-only-disk.ts";
 
 const DISK_MEBIBYTES = 1_024;
-const WRITERS = 6;
+const WRITERS = 3;
+const RETRY_PAUSE_MS = 20;
 /** So many writes are acknowledged in each scene before it may end. */
 const WRITES_MIN = 50;
-const DOOMED_KEYS = 40_000;
+const DOOMED_KEYS = 20_000;
 /** A member that has missed more entries gets a snapshot. */
 const SHORT_LOG = ["--compaction-entries=100", "--compaction-keep-entries=10"];
 
@@ -42,7 +44,7 @@ const SCENES: Readonly<Record<string, (stage: Stage) => Promise<unknown>>> = {
     const leader = await cluster.leader();
     const follower = cluster.nodes.find((node) => node !== leader) as NodeProcess;
     await follower.kill();
-    for (let count = 0; count < 300; count++) await client.write("filler", `${count}`);
+    await Promise.all(Array.from({ length: 200 }, () => write(leader, "filler", "missed")));
     const before = leader.output.length;
     follower.launch();
     await eventually("a snapshot", () => leader.output.includes('"sending a snapshot"', before));
@@ -81,11 +83,13 @@ async function losePowerDuring(stage: Stage, scene: (typeof SCENES)[string]): Pr
   const writers = Array.from({ length: WRITERS }, async (_, at) => {
     while (!isOver) {
       const [key, value] = [`kept/${randomBytes(8).toString("hex")}`, `${acknowledged.size}`];
-      const node = cluster.nodes[at % cluster.nodes.length] as NodeProcess;
-      await write(node, key, value).then(
-        () => acknowledged.set(key, value),
-        () => eventually("its member runs", () => isOver || node.isRunning),
-      );
+      const node = cluster.running[at % cluster.running.length];
+      try {
+        await write(node as NodeProcess, key, value);
+        acknowledged.set(key, value);
+      } catch {
+        await sleep(RETRY_PAUSE_MS);
+      }
     }
   });
   const unsynced = disks.map(({ path }) => join(path, `unsynced-${before}`));

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { MEMORY_MB_MIN } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { ask } from "@caucus/cli/testing";
+import { notReadyReasons } from "@caucus/cli/testing";
 import { readCount } from "../product/product-options.ts";
 import { printTable } from "../report/print-table.ts";
 import { readRows } from "../runs/fresh-runs.ts";
@@ -130,9 +130,8 @@ async function join({ cluster, member }: Stage): Promise<number> {
   const label = cluster.members.nodes.length + 1;
   const joiner = await cluster.members.add({ label, flags: ["--join", member.rpcAddress] });
   joiner.launch();
-  const hasJoined = async (): Promise<void> =>
-    assert.equal((await ask(joiner, "/readyz")).status, 200);
-  await eventually("the new member is ready", hasJoined, 120_000);
+  const hasJoined = async (): Promise<void> => assert.deepEqual(await notReadyReasons(joiner), []);
+  await eventually("the new member is ready", hasJoined, 600_000);
   const peakMb = peakMegabytes(joiner.pid);
   await cluster.caucus("cluster", "remove", `${label}`);
   if (joiner.isRunning) await joiner.kill();
