@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Readable } from "node:stream";
+import { Readable } from "node:stream";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { MEMORY_MB_MIN } from "@caucus/base";
@@ -45,6 +45,15 @@ test(
       await everybody((client, at) => client.get(`k/${10 + at}/v`), VALUE.length);
       await everybody((client, at) => client.transact(`k/${10 + at}/`), VALUE.length);
       await everybody((client, at) => client.list("k/", at % 2 === 0), 18 * VALUE.length);
+      await everybody(async (client, at) => {
+        const events = await client.watch(`k/${10 + at}/`, 1);
+        let bytes = 0;
+        for await (const chunk of events) {
+          bytes += chunk.length;
+          if (bytes > VALUE.length / 2) return Readable.from([]);
+        }
+        return assert.fail("a watch has ended without its event");
+      });
       const joiner = await cluster.members.add({ label: 2, flags: ["--join", member.rpcAddress] });
       await joiner.start();
       await eventually("a join", async () => (await ask(joiner, "/readyz")).status === 200);

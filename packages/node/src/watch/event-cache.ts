@@ -2,7 +2,7 @@
  * N370: what watches have read of the history, for others that want it too. The history never
  * changes, so nothing here gets out of date, except that a compaction removes previous records.
  */
-import { MEMORY } from "@caucus/base";
+import { guarded, MEMORY } from "@caucus/base";
 import {
   type EventPlace,
   type EventRecords,
@@ -198,7 +198,7 @@ export class EventCache {
 }
 
 function generationBytes(): number {
-  return (THRESHOLDS.watch.cacheBytes ?? MEMORY.eventCache) / 2;
+  return (THRESHOLDS.watch.cacheBytes ?? guarded(MEMORY.eventCache)) / 2;
 }
 
 function keyOf({ part, revision }: EventPlace): string | number {
