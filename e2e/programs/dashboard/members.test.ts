@@ -46,7 +46,7 @@ async function addsWaitingNode() {
     assert.equal(await own.page.locator(".findings li").count(), 0);
   }
   await using ui = await open("cluster");
-  await ui.shows(/no members.*3\s+not added.*Agents\s+This node knows of none/s);
+  await ui.shows(/not members.*3\s+not added.*Agents\s+This node knows of none/s);
   await ui.click("link", "Operations");
   for (const [label, role] of [
     ["Add", "learner"],
@@ -96,7 +96,7 @@ async function showsRemoved() {
   await own.shows(/This node was removed.*node 1/s);
   assert.equal(await own.page.locator("main button").count(), 0);
   await using ui = await open("cluster");
-  await ui.shows(/no members.*3\s+removed.*Agents\s+This node knows of none/s);
+  await ui.shows(/not members.*3\s+removed.*Agents\s+This node knows of none/s);
 }
 
 async function offersNothingWithoutQuorum() {

@@ -254,7 +254,7 @@ async function searchesServices() {
     }),
   );
   await using ui = await open("services");
-  const services = /^Service, instance/;
+  const services = "Name, instance, address or tag";
   await ui.enter(services, "customer=c8");
   await ui.shows(/1 service/);
   await ui.click("link", /^site/);

@@ -85,7 +85,7 @@ async function findsAll() {
   ] as const)
     await client.services.register("mail", { id, address, port: 25 });
   await using ui = await open("services");
-  await ui.enter(/^(Service, instance|Name or tag)/, " 127.8.6.10\u00a0");
+  await ui.enter(/^Name.* or tag/, " 127.8.6.10\u00a0");
   await ui.shows(/mail\s+2 passing\s+1 service/);
   assert.equal(await ui.page.locator("input:focus").count(), 1);
   await ui.click("link", /^mail/, "[aria-label=Services]");

@@ -1,4 +1,4 @@
-/** Nodes that have an id and are no members: they wait to be added, or were removed. */
+/** Nodes that have an id and are not members: they wait to be added, or were removed. */
 import type { KnownMember } from "@caucus/client";
 import type { ComponentChildren, VNode } from "preact";
 import { Badge, Panel, Table } from "../parts/blocks.tsx";
@@ -23,9 +23,9 @@ export function Outsiders({ actionFor, state }: OutsidersProps): VNode | null {
   );
   if (nodes.length === 0 || cluster.clusterId === undefined) return null;
   return (
-    <Panel title="Nodes that are no members">
+    <Panel title="Nodes that are not members">
       <Table
-        label="Nodes that are no members"
+        label="Nodes that are not members"
         columns={["Node", "State", "Address", ...(actionFor ? ["Changes#"] : [])]}
       >
         {nodes.map((node) => (

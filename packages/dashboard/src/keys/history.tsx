@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { Facts, Hint, Show } from "../parts/blocks.tsx";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
-import { every, noneIf, useLive } from "../parts/use-live.ts";
+import { every, noneIf, onChange, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { exactMoment, number, size } from "../parts/words.ts";
 import { type Content, requireReplaced, type Version } from "./guarded-writes.ts";
@@ -83,21 +83,21 @@ export function History({ current, mayWrite, name, newest }: HistoryProps): VNod
   );
 }
 
-/** The last version of a key that did not exist at `revision`, as long as the history has its deletion. */
-export function DeletedHistory({
-  mayWrite,
-  name,
-  revision,
-}: Pick<HistoryProps, "mayWrite" | "name"> & { readonly revision: number }): VNode {
+/** The last version of a key that does not exist, as long as the history has its deletion. */
+export function DeletedHistory({ mayWrite, name }: Pick<HistoryProps, "mayWrite" | "name">): VNode {
   const { client } = useSession();
   const load = async (signal: AbortSignal) => {
+    const { revision } = await client.retention({ signal });
     const change = await lastOf(client.changes({ key: name }, { signal }));
     const before = change && { revision: change.revision - 1, signal };
     const last = before && (await client.bytes().get(name, before).catch(noneIf("compacted")));
-    return { change, last };
+    return { change, last, revision };
   };
+  const live = useLive(load, (signal, shown) => onChange(client, { key: name })(signal, shown), [
+    name,
+  ]);
   return (
-    <Show live={useLive(load, every(ONCE_MS), [name, revision])}>
+    <Show live={live}>
       {({ change, last }) =>
         change === undefined || last === undefined ? (
           <Hint>The history that the cluster keeps has no version of it.</Hint>

@@ -28,7 +28,7 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
     useMay({ verb: "delete", key }),
   ];
   const live = useKey(key);
-  const { current, isLocal, revision = 0 } = live.value ?? {};
+  const { current, isLocal } = live.value ?? {};
   const isEditing = view === "edit" && mayWrite;
   // The editor takes the focus with it, so the link that opened it gets it back.
   const edit = useRef<HTMLAnchorElement>(null);
@@ -76,7 +76,7 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
           return (
             <>
               <Hint>This key does not exist. It appears here when it is written.</Hint>
-              {!isLocal && <DeletedHistory name={key} revision={revision} mayWrite={mayWrite} />}
+              {!isLocal && <DeletedHistory name={key} mayWrite={mayWrite} />}
             </>
           );
         }}

@@ -18,6 +18,8 @@ export function Badge({ children, tone }: Parent & { readonly tone: Tone }): VNo
   return <span class={`badge ${tone}`}>{children}</span>;
 }
 
+const INPUTS = ["keydown", "pointerdown"] as const;
+
 interface PanelProps extends Parent {
   readonly title: ComponentChildren;
   readonly actions?: ComponentChildren;
@@ -25,12 +27,30 @@ interface PanelProps extends Parent {
   readonly isWanted?: boolean;
 }
 
+/** What loads later may push the element down again, so this goes on until the user does something. */
+function bringIntoSight(element: HTMLElement): () => void {
+  let top = scrollY;
+  const observer = new ResizeObserver(() => {
+    if (scrollY !== top) return stop();
+    if (element.getBoundingClientRect().top > innerHeight / 2)
+      element.scrollIntoView({ block: "nearest" });
+    top = scrollY;
+  });
+  const stop = (): void => {
+    observer.disconnect();
+    for (const type of INPUTS) removeEventListener(type, stop);
+  };
+  observer.observe(document.body);
+  for (const type of INPUTS) addEventListener(type, stop);
+  return stop;
+}
+
 export function Panel({ actions, children, isWanted, title }: PanelProps): VNode {
   const panel = useRef<HTMLElement>(null);
-  useEffect(() => {
-    if (isWanted && Number(panel.current?.getBoundingClientRect().top) > innerHeight / 2)
-      panel.current?.scrollIntoView({ block: "nearest" });
-  }, [isWanted]);
+  useEffect(
+    () => (isWanted ? bringIntoSight(panel.current as HTMLElement) : undefined),
+    [isWanted],
+  );
   return (
     <section ref={panel} class="panel">
       <header>
@@ -109,7 +129,7 @@ export function Lacks({ right, what }: { readonly right: string; readonly what: 
 }
 
 export function causeOf({ cause, code, message }: CaucusError): string {
-  if (code === "no_leader") return "The cluster has no leader; the page Cluster says why.";
+  if (code === "no_leader") return "The cluster has no leader.";
   // The client wraps the failure of its only attempt, and a change of one key is sent as a transaction.
   const told =
     cause instanceof CaucusError && message.endsWith(cause.message) ? cause.message : message;

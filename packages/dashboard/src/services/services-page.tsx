@@ -31,7 +31,7 @@ export function ServicesPage({ query }: Route): VNode {
     <div class="split">
       <Panel title="Services">
         <Search
-          label="Service, instance, node, address or tag"
+          label="Name, instance, address or tag"
           value={find}
           onSearch={(text) => go("services", text === "" ? { service } : { find: text })}
         />
