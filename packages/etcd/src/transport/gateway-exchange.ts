@@ -9,7 +9,8 @@ import type { LongResponse, RequestContext } from "@caucus/server";
 import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
 import type { Method } from "../calls/method.ts";
 import { etcdError, type Status } from "../calls/status.ts";
-import { JsonWriter, jsonPieces, parse, wholeFields } from "./gateway-json.ts";
+import { WatchResponseSchema } from "../generated/rpc_pb.ts";
+import { JsonWriter, jsonPieces, parse, watchPieces, wholeFields } from "./gateway-json.ts";
 import { GatewayMessages } from "./gateway-messages.ts";
 import { bearerIn, REQUEST_SLACK_BYTES } from "./grpc-exchange.ts";
 import type { PlainRequest, PlainResponse } from "./plain-http2.ts";
@@ -111,7 +112,8 @@ export class GatewayExchange implements Exchange {
       return;
     }
     if (!this.#response.headersSent) this.#response.writeHead(200, JSON_TYPE);
-    const pieces = jsonPieces(schema, message);
+    const pieces =
+      schema === WatchResponseSchema ? watchPieces(message) : jsonPieces(schema, message);
     const text: Buffer[] = [RESULT_BEGIN];
     const isSmall = sizeOf(message) <= WHOLE_BYTES_MAX;
     this.#inOrder(isSmall, () => {

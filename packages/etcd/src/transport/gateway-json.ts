@@ -11,10 +11,13 @@ import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { CaucusError } from "@caucus/base";
 import type { Encoded } from "../calls/exchange.ts";
 import { Status } from "../calls/status.ts";
+import { WatchResponseSchema } from "../generated/rpc_pb.ts";
 import { fieldOf } from "./field-count.ts";
 
 const PART_BYTES: number = 64 * 1_024;
 const PART_FIELDS = 128;
+/** The first byte of the events in the answer to a watch. */
+const EVENTS = 0x5a;
 
 /** Matches a string, or an integer that a double can't hold. */
 const STRING_OR_LONG = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
@@ -61,6 +64,32 @@ export function* jsonPieces(schema: DescMessage, message: Encoded): Generator<Bu
   const object = new JsonWriter(schema);
   for (const piece of message) yield Buffer.from(object.add(piece));
   yield Buffer.from(object.end());
+  return undefined;
+}
+
+const eventTexts = new WeakMap<Uint8Array, Buffer>();
+
+/** Like `jsonPieces` for the answer to a watch. Its last piece has the events, whose JSON many watches share. */
+export function* watchPieces(message: Encoded): Generator<Buffer, undefined> {
+  const [last, before] = [message.at(-1), message.at(-2)];
+  if (last?.[0] !== EVENTS || before?.[0] === EVENTS)
+    return yield* jsonPieces(WatchResponseSchema, message);
+  const object = new JsonWriter(WatchResponseSchema);
+  yield Buffer.from(
+    message
+      .slice(0, -1)
+      .map((piece) => object.add(piece))
+      .join(""),
+  );
+  let events = eventTexts.get(last);
+  if (events === undefined) {
+    const text = object.add(last) + object.end();
+    // A slice of Node's pool would keep all of that alive.
+    events = Buffer.allocUnsafeSlow(Buffer.byteLength(text));
+    events.write(text);
+    eventTexts.set(last, events);
+  }
+  yield events;
   return undefined;
 }
 
