@@ -1,18 +1,55 @@
-/** Bugs in what watches cost, and in how the APIs join their messages. Each names the test that must find it. */
+/** Bugs in watches that the simulations don't reach, or too rarely. Each names the test that must find it. */
 import { patchesOf } from "../src/kernel/mutant.ts";
 import { testMutants } from "./tested-mutants.ts";
 
 const [node, server] = [patchesOf("node"), patchesOf("server")];
 const CROWDS = "node/dist/test/watch-crowds.test.js";
+const HUB = "node/dist/src/watch/watch-hub.test.js";
 const STREAM = "server/dist/src/streams/watch-stream.test.js";
 const ETCD = "etcd/dist/test/watches.test.js";
 
 testMutants("watches", [
   [
     "the last part of a revision is joined to later ones",
-    "node/dist/test/watch-property.test.js",
-    "every watch gets its events",
+    CROWDS,
+    "only whole revisions",
     node("watch/batch-reader", "isFull || this.#isWithinRevision", "isFull"),
+  ],
+  [
+    "a batch is shared with another position in its revision",
+    HUB,
+    "comes in parts",
+    node("watch/batch-reader", "from.place}", "0}"),
+  ],
+  [
+    "a batch ends within a revision, and calls it whole",
+    HUB,
+    "a revision of many events",
+    node("watch/batch-reader", "this.#closeBefore(position.revision);", "this.#closeBefore(0);"),
+  ],
+  [
+    "a message is shared with a watch of fewer keys",
+    CROWDS,
+    "only its own part",
+    node("watch/event-cache", "if (!isWhole)", "if (false)"),
+  ],
+  [
+    "a watch gets only live events after a snapshot",
+    CROWDS,
+    "has overtaken the hub",
+    node("watch/tail-reader", "feed.forgetBefore(revision + 1);", ""),
+  ],
+  [
+    "the cache takes an open deletion for complete",
+    CROWDS,
+    "wait for a deletion cost nothing",
+    node("watch/event-cache", "before.revision !== deletion?.revision", "true"),
+  ],
+  [
+    "the slices of a deletion are noted after later revisions",
+    CROWDS,
+    "before the puts between",
+    node("watch/feed", "last === undefined || comparePlaces(last, place) < 0", "true"),
   ],
   [
     "the cache has no budget",

@@ -33,6 +33,7 @@ class Scene {
   calls = 0;
   nowMs = 0;
   readonly told: Client[] = [];
+  readonly ends: string[] = [];
   readonly hub: WatchHub;
   readonly state: StateReader;
   readonly #apply: (command: Command) => unknown;
@@ -71,7 +72,7 @@ class Scene {
     const watch = this.hub.open(request, {
       tell: (message) => (message.kind === "events" ? take([message]).state : "ready"),
       tellJoined: take,
-      end: () => assert.fail("a watch has ended"),
+      end: ({ kind }) => void this.ends.push(kind),
     });
     const client: Client = { watch, batches: [], isReading };
     return client;
@@ -85,6 +86,13 @@ class Scene {
       this.work();
     }
     return currentRevision(this.state);
+  }
+
+  /** The hub gets no turn between the commands, as if a snapshot had brought them. */
+  jump(...commands: readonly Command[]): void {
+    for (const command of commands) this.#apply(command);
+    this.hub.changed();
+    this.work();
   }
 
   pass(ms: number): void {
@@ -155,6 +163,46 @@ test("N370: a watch gets previous records exactly if it has asked, and none that
   assert.deepEqual([false, true, false].map(previousOf), [[undefined], [1], [undefined]]);
   scene.apply({ kind: "compact", revision });
   assert.deepEqual(previousOf(true), [true]);
+});
+
+test("N75: each watch gets only its own part of a revision that others have read", () => {
+  const scene = new Scene();
+  const clients = [under(""), single("a"), single("b")].map((range) => scene.open({ range }));
+  scene.apply({ kind: "batch", operations: ["a", "b"].map(putOf) });
+  const keysOf = (client: Client) =>
+    eventsOf(client)
+      .map(({ key }) => latin1(key))
+      .join();
+  assert.deepEqual(clients.map(keysOf), ["a,b", "a", "b"]);
+});
+
+test("N75: only whole revisions are joined", () => {
+  const scene = new Scene();
+  const sizes = [1_048_400, 100];
+  const operations = sizes.map((size, at) => ({ ...putOf(`a${at}`), value: new Uint8Array(size) }));
+  const revision = scene.apply(putOf("a"));
+  scene.apply({ kind: "batch", operations }, putOf("a"), putOf("a"));
+  const { batches } = scene.open({ range: under("a"), revision });
+  scene.work();
+  const textOf = ({ isLast, revision: own }: RevisionMessage) =>
+    `${own - revision}${isLast ? "" : "…"}`;
+  assert.deepEqual(
+    batches.map((batch) => batch.map(textOf).join()),
+    ["0", "1…", "1", "2,3"],
+  );
+});
+
+test("N77: a watch ends if a compaction has overtaken the hub", () => {
+  const scene = new Scene();
+  const revision = scene.apply(putOf("b")) + 2;
+  const [behind, ahead] = [undefined, revision].map((start) =>
+    scene.open({ range: single("a"), revision: start }),
+  );
+  scene.jump(putOf("a"), putOf("a"), { kind: "compact", revision });
+  assert.deepEqual(
+    [scene.ends, behind?.batches.length, ahead?.batches.length],
+    [["compacted"], 0, 1],
+  );
 });
 
 test("N370: a watch that is only woken has no record read", () => {
@@ -283,4 +331,24 @@ test("N355: a deletion does not wake the watches in its range for which it has n
   };
   assert.equal(rowsWith(1_000), rowsWith(0));
   assert.ok(rowsWith(0) < 50, "each part of the deletion is read once");
+});
+
+test("N355: a watch gets all slices of a deletion before the puts between them", () => {
+  const scene = new Scene();
+  scene.apply({ kind: "batch", operations: times(4, (at) => putOf(`k/${at}`)) });
+  const client = scene.open({ range: under("") });
+  scene.apply(
+    { kind: "delete-range", ...under("k/") },
+    slice(2),
+    putOf("a"),
+    slice(1),
+    putOf("b"),
+    slice(1),
+  );
+  assert.equal(
+    eventsOf(client)
+      .map(({ key }) => latin1(key))
+      .join(),
+    "k/0,k/1,k/2,k/3,a,b",
+  );
 });

@@ -39,10 +39,6 @@ const POSITIONS: readonly Mutant[] = [
     ),
   ),
   mutant(
-    "events: only live ones after a snapshot",
-    node(TAIL, "feed.forgetBefore(revision + 1);", ""),
-  ),
-  mutant(
     "events: a watch goes on although its past is compacted",
     node(READER, "from.revision < this.compactedRevision", "false"),
   ),
@@ -62,28 +58,8 @@ const SHARING: readonly Mutant[] = [
     node("watch/feed", "this.#since = revision;", ""),
   ),
   mutant(
-    "events: a batch is shared with another position in its revision",
-    node(READER, "from.place}", "0}"),
-  ),
-  mutant(
-    "events: a batch ends within a revision, and calls it whole",
-    node(READER, "this.#closeBefore(position.revision);", "this.#closeBefore(0);"),
-  ),
-  mutant(
     "events: those with and without previous records are mixed up",
     node("watch/event-cache", "previous ? part.withPrevious : part.plain", "part.plain"),
-  ),
-  mutant(
-    "events: a message is shared with a watch of fewer keys",
-    node("watch/event-cache", "if (!isWhole)", "if (false)"),
-  ),
-  mutant(
-    "events: the cache takes an open deletion for complete",
-    node("watch/event-cache", "before.revision !== deletion?.revision", "true"),
-  ),
-  mutant(
-    "events: the parts of a deletion are noted out of order",
-    node("watch/feed", "last === undefined || comparePlaces(last, place) < 0", "true"),
   ),
 ];
 
