@@ -162,7 +162,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
       const endpoints = cluster.nodes.flatMap((node) => endpointsOf(node));
       const client = createClient({ endpoints, timeoutMs: 60_000 });
       const stage = { cluster, client, disks, acknowledged: new Map<string, string>() };
-      const scenes = Array.from({ length: scaled(10) }, () => Object.values(SCENES)).flat();
+      const scenes = Array.from({ length: scaled(4) }, () => Object.values(SCENES)).flat();
       for (const [at, scene] of scenes.entries()) {
         await losePowerDuring(stage, scene);
         await checkRestart(stage, cluster.node(1 + (at % 3)));

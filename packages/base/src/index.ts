@@ -40,9 +40,11 @@ export { noteLag, takeLags } from "./loop-lag.ts";
 export {
   guarded,
   lastingRequestsMax,
+  noteLargeMessage,
   onMemoryShort,
   openCallsMax,
   setMemoryShare,
+  takeLargeMessages,
   wholeResponseBytesMax,
 } from "./memory-pressure.ts";
 export {

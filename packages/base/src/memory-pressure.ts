@@ -4,6 +4,7 @@ import { FULL_MEMORY_MB, MEMORY, MEMORY_MB_MIN } from "./memory-sizes.ts";
 const MIB = 1_024 * 1_024;
 
 let share = 1;
+let hasSeenLarge = false;
 const caches = new Set<() => void>();
 
 /** The part of a size that may be used now. That is all of it, unless the process is near its limit. */
@@ -15,6 +16,18 @@ export function guarded(bytes: number): number {
 export function onMemoryShort(shrink: () => void, ended: AbortSignal): void {
   caches.add(shrink);
   ended.addEventListener("abort", () => caches.delete(shrink));
+}
+
+/** Call this when memory is reserved for a large message, which will leave much garbage. */
+export function noteLargeMessage(): void {
+  hasSeenLarge = true;
+}
+
+/** Whether there was one since the last call. */
+export function takeLargeMessages(): boolean {
+  const seen = hasSeenLarge;
+  hasSeenLarge = false;
+  return seen;
 }
 
 /** From 0 to 1. */

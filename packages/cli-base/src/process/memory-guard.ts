@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { decodeText, setMemoryShare } from "@caucus/base";
+import { decodeText, setMemoryShare, takeLargeMessages } from "@caucus/base";
 import { tuneCollector } from "./garbage-collector.ts";
 
 const STATUS = "/proc/self/status";
@@ -15,7 +15,9 @@ const STEPS = 8;
 
 /** A process hardly grows faster, so the next look can wait until the first mark could be reached. */
 const BYTES_PER_MS = 1_000_000;
-const [LOOK_MS_MIN, LOOK_MS_MAX] = [10, 1_000];
+const [URGENT_LOOK_MS, LOOK_MS_MIN, LOOK_MS_MAX] = [10, 100, 1_000];
+/** Collecting early would cost small requests up to a third, so it lasts only this long after a large message. */
+const URGENT_MS = 2_000;
 
 /** Near the limit, so much new garbage is collected at once. V8 would let 64 MB of buffers pile up, and more while it marks. */
 const GARBAGE_BYTES = 20_000_000;
@@ -33,26 +35,31 @@ export function shareAt(usedBytes: number, limitBytes: number): number {
 export function guardMemory(limitBytes: number, ended: AbortSignal): void {
   if (!existsSync(STATUS)) return;
   const collector = new Collector();
-  let share = 1;
+  let [share, collectorShare, urgentUntilMs] = [1, 1, 0];
   let timer: NodeJS.Timeout;
-  const apply = (next: number): void => {
-    if (next === share) return;
+  const apply = (next: number, isUrgent: boolean): void => {
     share = next;
     setMemoryShare(share);
-    tuneCollector(share);
+    const wanted = isUrgent ? share : 1;
+    if (wanted !== collectorShare) tuneCollector(wanted);
+    collectorShare = wanted;
   };
   const look = (): void => {
     // Collecting takes at most a fifth of the time, or half of it at the last mark.
-    if (share < 1) collector.collectIfDue(share > 0 ? 4 : 1);
-    const usedBytes = anonymousBytes();
-    apply(shareAt(usedBytes, limitBytes));
+    if (collectorShare < 1) collector.collectIfDue(share > 0 ? 4 : 1);
+    const [usedBytes, nowMs] = [anonymousBytes(), performance.now()];
+    if (takeLargeMessages()) urgentUntilMs = nowMs + URGENT_MS;
+    const next = shareAt(usedBytes, limitBytes);
+    const isUrgent = next === 0 || nowMs < urgentUntilMs;
+    apply(next, isUrgent);
     const freeMs = (FIRST_MARK * (limitBytes - PROGRAM_BYTES) - usedBytes) / BYTES_PER_MS;
-    timer = setTimeout(look, Math.max(LOOK_MS_MIN, Math.min(freeMs, LOOK_MS_MAX))).unref();
+    const leastMs = isUrgent ? URGENT_LOOK_MS : LOOK_MS_MIN;
+    timer = setTimeout(look, Math.max(leastMs, Math.min(freeMs, LOOK_MS_MAX))).unref();
   };
   look();
   ended.addEventListener("abort", () => {
     clearTimeout(timer);
-    apply(1);
+    apply(1, false);
   });
 }
 

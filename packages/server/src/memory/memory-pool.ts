@@ -1,9 +1,11 @@
-import { ByteBudget, guarded, type Logger } from "@caucus/base";
+import { ByteBudget, guarded, type Logger, noteLargeMessage } from "@caucus/base";
 import { clientNetwork } from "../limits/client-network.ts";
 import { type Channel, ReadProgress } from "./read-progress.ts";
 
 /** Minimum time between two log messages, in ms. */
 const LOG_EVERY_MS = 10_000;
+/** Smaller messages leave too little garbage for the guard to collect it. */
+const LARGE_BYTES: number = 32 * 1_024;
 
 export interface MemoryBudgetOptions {
   /** What the memory is for, as named in messages: `large requests`. */
@@ -120,6 +122,7 @@ export class MemoryPool {
     if (hasProgressed || unread === 0) connection.progress.look(this.#options.nowMs());
     this.#unread.set(socket, unread + unreadBytes, hasProgressed);
     this.#count(connection, bytes);
+    if (bytes > LARGE_BYTES) noteLargeMessage();
     if (bytes < 0) this.#serve();
     else this.#lookLater();
   }
