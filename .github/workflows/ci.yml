@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24]
+        node: [20, 22, 24, 26]
         stage: >-
           ${{ fromJSON(github.event_name == 'schedule'
             && '["e2e --scale 1", "programs --scale 1", "proof --scale 1", "long --scale 1"]'

@@ -117,7 +117,7 @@ const CLUSTER_SCHEMA = {
     ...HELD_LEVELS,
     defaultText: "the level rises once all members know a higher one",
     appliesTo: "member",
-    doc: "Keeps the state level (cluster version) from rising above this, so that an upgrade can be rolled back: 14 for 0.9.0. Give it to every member, from its first start with the new version.",
+    doc: "Keeps the state level (cluster version) from rising above this, so that an upgrade can be rolled back. Give the level of the previous release to every member, from its first start with the new version.",
   },
   join: {
     type: "address-list",
