@@ -11,6 +11,11 @@ test("H260: the share is whole far from the limit, and falls in steps to nothing
   assert.deepEqual(shares, [1, 1, 1 / 2, 1 / 8, 1 / 8, 0, 0]);
 });
 
+test("H260: a full cache of RocksDB leaves a large member its whole share", () => {
+  const shares = [4_600, 9_500].map((mb) => shareAt(mb * MB, 10_000 * MB, 3_976 * MB));
+  assert.deepEqual(shares, [1, 0]);
+});
+
 test("H260: caches shrink only near the limit, and until the guard ends", needs("/proc"), (t) => {
   let shrunk = 0;
   onMemoryShort(() => shrunk++, t.signal);

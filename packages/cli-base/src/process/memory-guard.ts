@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { decodeText, setMemoryShare, takeLargeMessages } from "@caucus/base";
+import { decodeText, MEMORY, setMemoryShare, takeLargeMessages } from "@caucus/base";
 import { tuneCollector } from "./garbage-collector.ts";
 
 const STATUS = "/proc/self/status";
@@ -24,9 +24,13 @@ const GARBAGE_BYTES = 20_000_000;
 /** Such a collection stops the process, so a larger heap is left to V8. */
 const COLLECTED_HEAP_BYTES_MAX = 200_000_000;
 
-/** The share of caches and budgets for a process that has so much anonymous memory. */
-export function shareAt(usedBytes: number, limitBytes: number): number {
-  const used = usedBytes / (limitBytes - PROGRAM_BYTES);
+/** The share of caches and budgets for a process that has so much anonymous memory. RocksDB's extra cache is meant to fill. */
+export function shareAt(
+  usedBytes: number,
+  limitBytes: number,
+  extraCacheBytes: number = MEMORY.extraCache,
+): number {
+  const used = (usedBytes - extraCacheBytes) / (limitBytes - PROGRAM_BYTES - extraCacheBytes);
   const steps = Math.ceil((STEPS * (SECOND_MARK - used)) / (SECOND_MARK - FIRST_MARK));
   return used >= LAST_MARK ? 0 : Math.max(1, Math.min(steps, STEPS)) / STEPS;
 }

@@ -201,10 +201,8 @@ export class MemoryPool {
   #total(): Limit {
     const { bytesMax, of } = this.#options;
     const why = this.#bytesMax < bytesMax ? " while the node is near its limit of memory_mb" : "";
-    return {
-      client: undefined,
-      text: `${of} can use at most ${this.#bytesMax} bytes in total${why}`,
-    };
+    const most = this.#bytesMax === 0 ? "one message's memory" : `${this.#bytesMax} bytes`;
+    return { client: undefined, text: `${of} can use at most ${most} in total${why}` };
   }
 
   /**
