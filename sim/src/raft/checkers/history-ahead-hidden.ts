@@ -15,7 +15,13 @@ export function historyAheadHidden(report: Report): RaftChecker {
       if (!hasHistoryAhead(state)) return;
       const revision = currentRevision(state) + 1;
       const what = `of node ${node.label} at entry ${index} has events of the future revision ${revision}`;
-      if (readEvents(state, { revision, part: 0 }, 1).length > 0) report(`a read ${what}`);
+      // The first is a point read, and the second a scan.
+      const places = [
+        { revision, part: 0 },
+        { revision: revision - 1, part: 1 },
+      ];
+      const parts = places.flatMap((place) => readEvents(state, place, 1));
+      if (parts.some((part) => part.revision >= revision)) report(`a read ${what}`);
       if (hasHistoryAhead(backupOf(state))) report(`a backup ${what}`);
     },
   };

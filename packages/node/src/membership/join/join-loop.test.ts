@@ -14,7 +14,7 @@ const [ONE, TWO] = FIVE_MEMBERS;
 async function looksAt(
   logs: readonly { configuration: Configuration; isConfigurationCommitted: boolean }[],
   answer: JoinAnswer,
-): Promise<{ asked: number; wantsVote: boolean; request: JoinLoop }> {
+): Promise<{ announced: number; asked: number; wantsVote: boolean; request: JoinLoop }> {
   const { key, label } = TWO;
   const identity = new MemoryIdentityStore({
     memberKey: key,
@@ -27,6 +27,7 @@ async function looksAt(
   await writeIntention(identity, { kind: "joining" });
   let asked = 0;
   let turn = 0;
+  let announced = 0;
   const request = new JoinLoop({
     ...testContext({
       self: TWO,
@@ -34,6 +35,7 @@ async function looksAt(
       sleep: async () => void turn++,
     }),
     identity,
+    removed: () => void announced++,
     raft: {
       cluster: CLUSTER,
       status: () => logs[turn],
@@ -51,7 +53,7 @@ async function looksAt(
     },
   } as unknown as JoinLoopParts);
   await request.run();
-  return { asked, wantsVote: readIntention(identity)?.kind === "joining", request };
+  return { announced, asked, wantsVote: readIntention(identity)?.kind === "joining", request };
 }
 
 test("N47: a member goes on asking for its vote until the change that grants it is committed", async () => {
@@ -83,4 +85,5 @@ test("N48: a member that learns of its removal, by its log or by an answer, asks
   );
   const byAnswer = await looksAt(logs, { kind: "removed", message: "key 2 was removed" });
   assert.deepEqual([byAnswer.asked, byAnswer.request.isRemoved], [1, true]);
+  assert.deepEqual([byLog.announced, byAnswer.announced], [1, 1]);
 });
