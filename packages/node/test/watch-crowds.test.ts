@@ -278,6 +278,20 @@ test("N371: a quiet crowd is told at once, a busy one in rounds, and a lone watc
   expect([1, 3, 1], [1, 1]);
 });
 
+test("N371: watches whose clients don't read are no crowd", () => {
+  const scene = new Scene();
+  const stalled = times(400, () => scene.open({ range: single("a") }, false));
+  const lone = scene.open({ range: single("a") });
+  scene.apply(putOf("a"));
+  scene.apply(putOf("a"));
+  assert.equal(eventsOf(lone).length, 2);
+  for (const { watch } of stalled) watch.close();
+  const crowd = times(400, () => scene.open({ range: single("a") }));
+  scene.apply(putOf("a"));
+  scene.apply(putOf("a"));
+  assert.equal(eventsOf(crowd[0] as Client).length, 1, "those that have left count no more");
+});
+
 test("N187: a compaction neither overtakes a crowd, nor waits for its next round", () => {
   const scene = new Scene();
   const crowd = times(400, () => scene.open({ range: single("a") }));

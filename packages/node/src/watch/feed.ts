@@ -6,6 +6,8 @@ import { beginOf, type EventPosition, type WatchQuery } from "./watch-events.ts"
 export class Feed {
   readonly name: string;
   readonly query: WatchQuery;
+  /** How many of its watches have a sink that is full. */
+  stalled = 0;
   #watches = 0;
   /** In order. From revision `#since` on, no other part that the tail reader has read has an event of the feed. */
   readonly #places: EventPlace[] = [];

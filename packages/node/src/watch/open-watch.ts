@@ -54,7 +54,7 @@ export class OpenWatch {
 
   tell(message: WatchMessage, nowMs: number): SinkState {
     const state = this.#sink.tell(message);
-    this.#isFull = state !== "ready";
+    this.#setFull(state !== "ready");
     if (state === "declined") return state;
     this.toldMs = nowMs;
     this.isWarned = message.kind === "waiting";
@@ -64,7 +64,7 @@ export class OpenWatch {
   /** Tells as much of a batch as the sink takes, and moves on by that much. */
   tellBatch({ messages, next, stride }: Batch, nowMs: number): void {
     const { count, state } = this.#offer(messages);
-    this.#isFull = state !== "ready";
+    this.#setFull(state !== "ready");
     this.stride = stride;
     if (count === messages.length) this.next = next;
     else if (count > 0) this.next = beginOf((messages[count] as RevisionMessage).revision);
@@ -85,13 +85,19 @@ export class OpenWatch {
   }
 
   resume(): void {
-    this.#isFull = false;
+    this.#setFull(false);
+  }
+
+  #setFull(isFull: boolean): void {
+    if (this.#isOpen) this.feed.stalled += Number(isFull) - Number(this.#isFull);
+    this.#isFull = isFull;
   }
 
   /** `reason`: undefined if the client itself closes the watch. */
   close(reason: WatchEnd | undefined): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
+    this.feed.stalled -= Number(this.#isFull);
     if (reason !== undefined) this.#sink.end(reason);
   }
 }

@@ -268,7 +268,7 @@ export class WatchHub {
    */
   #wakeFeeds(feeds: ReadonlySet<Feed>): void {
     let crowd = 0;
-    for (const { watches } of feeds) crowd += watches;
+    for (const { stalled, watches } of feeds) crowd += watches - stalled;
     const roundMs = Math.min(Math.floor(crowd * THRESHOLDS.watch.paceMsPerWatch), PACE_MS_MAX);
     for (const feed of feeds) {
       for (const watch of this.#idle.get(feed) ?? []) {
