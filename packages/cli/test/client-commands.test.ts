@@ -137,8 +137,9 @@ test("a watch runs a command for each change, which gets keys and values as data
     ]);
     const [deletion] = await linesOf("--revision", "4", "--json", "--previous");
     assert.equal(JSON.parse(deletion?.[4] ?? "").previous.value, "zero");
+    assert.match(deletion?.[4] ?? "", /^[^\n]+\n$/);
     const missing = await shellAt(CAUCUS_ENDPOINT)("kv watch --revision 1 -- --l no-such-program");
-    assert.match(missing, /^\d+ caucus: "no-such-program" can't be started/);
+    assert.match(missing, /^\d+ caucus: "no-such-program" can't be started.*--revision 5 begins/);
   }));
 
 test("a watch that is stopped ends its command first", () =>
@@ -151,6 +152,7 @@ test("a watch that is stopped ends its command first", () =>
     await watch.saw(/^running$/m);
     watch.child.kill("SIGTERM");
     assert.deepEqual([(await watch.ended).code, watch.output().out], [0, "running\nended\n"]);
+    assert.match(watch.output().err, /was stopped; --revision 2 begins/);
   }));
 
 test("output that does not fit on its disk is a failure", needs("/dev/full"), () => {

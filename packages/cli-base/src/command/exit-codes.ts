@@ -34,7 +34,7 @@ export const EXIT_CODES = {
   unhealthy: { code: 15, doc: "caucus doctor has found a problem" },
   cannotRun: {
     code: 127,
-    doc: "the command that was to run under a lock or as a service can't be started",
+    doc: "the command that was to run under a lock, as a service or for a change can't be started",
   },
   interrupted: {
     code: 130,

@@ -67,7 +67,10 @@ export function parseOptions<Schema extends AnySchema>(
   // No command begins with a dash, and such an argument has no other way in.
   const isEscaped = allowed[dashesAt]?.optional === true && positionals[dashesAt]?.startsWith("-");
   if (restAt >= 0 && dashesAt < Math.min(restAt, positionals.length) && isEscaped !== true) {
-    return { kind: "error", message: `${allowed[dashesAt]?.name} is missing before --` };
+    return {
+      kind: "error",
+      message: `${allowed[dashesAt]?.name} is missing before --${allowed[dashesAt]?.optional ? "; it may be ''" : ""}`,
+    };
   }
   // A second prefix must not pass for a command.
   if (allowed[restAt - 1]?.optional === true && dashesAt > restAt) {

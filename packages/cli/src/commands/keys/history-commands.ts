@@ -42,7 +42,7 @@ export const WATCH: CliCommand = defineCommand({
   positionals: [
     {
       name: "PREFIX",
-      doc: "Watches only keys that start with this. Default: all keys.",
+      doc: "Watches only keys that start with this. Default: all keys; before a COMMAND, give '' for that.",
       optional: true,
     },
     {
@@ -71,6 +71,7 @@ export const WATCH: CliCommand = defineCommand({
     if (flags.exact && prefix === "") throw new ExitError("usage", "--exact needs a key");
     if (flags.previous && !flags.json && argv.length > 0)
       throw new ExitError("usage", "--previous needs --json to reach a COMMAND");
+    if (argv[0] === "") throw new ExitError("usage", "COMMAND must not be empty");
     let failure: number | undefined;
     await untilStopped(context, async (lasting) => {
       const client = clientOf(flags);

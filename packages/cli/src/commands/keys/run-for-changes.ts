@@ -8,7 +8,6 @@ import {
   type CommandContext,
   type Environment,
   ExitError,
-  jsonText,
   systemCode,
 } from "@caucus/cli-base";
 import type { Change } from "@caucus/client";
@@ -29,17 +28,22 @@ export async function runForChanges(
   { stderr }: CommandContext,
 ): Promise<number | undefined> {
   for await (const change of changes) {
-    const code = await runFor(change, program);
-    if (program.signal.aborted) break;
-    if (code === 0) continue;
     const again = `--revision ${change.revision} begins with that revision again`;
-    stderr.write(`caucus: the command has failed with exit code ${code}; ${again}\n`);
+    const code = await runFor(change, program).catch((thrown: unknown) => {
+      const problem = `${JSON.stringify(program.argv[0])} can't be started (${systemCode(thrown)})`;
+      throw new ExitError("cannotRun", `${problem}; ${again}`);
+    });
+    const { aborted } = program.signal;
+    const how = aborted ? "was stopped" : `has failed with exit code ${code}`;
+    if (code !== 0) stderr.write(`caucus: the command ${how}; ${again}\n`);
+    if (aborted) break;
+    if (code === 0) continue;
     return code;
   }
   return undefined;
 }
 
-/** Resolves with the exit code, as a shell would report it. */
+/** Resolves with the exit code, as a shell would report it. Rejects if it can't be started. */
 async function runFor(change: Change, program: ChangeProgram): Promise<number> {
   const {
     argv: [file = "", ...args],
@@ -63,13 +67,11 @@ async function runFor(change: Change, program: ChangeProgram): Promise<number> {
   signal.addEventListener("abort", stop);
   // The program need not read its input.
   child.stdin.on("error", () => {});
-  child.stdin.end(json ? jsonText(apiJson(change)) : change.type === "put" ? bytesOf(change) : "");
+  const value = change.type === "put" ? bytesOf(change) : "";
+  child.stdin.end(json ? `${JSON.stringify(apiJson(change))}\n` : value);
   try {
     const [code, killedBy] = (await once(child, "exit")) as [number, NodeJS.Signals | null];
     return killedBy === null ? code : 128 + constants.signals[killedBy];
-  } catch (thrown) {
-    const message = `${JSON.stringify(file)} can't be started (${systemCode(thrown)})`;
-    throw new ExitError("cannotRun", message);
   } finally {
     signal.removeEventListener("abort", stop);
     child.stdin.destroy();
