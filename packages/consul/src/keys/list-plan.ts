@@ -71,8 +71,8 @@ async function* joined(
     tally.hasSkipped ||= skips;
     tally.newest = Math.max(tally.newest, newest);
     if (bytes.length === 0) continue;
-    if (isEmpty) yield Buffer.from("[");
-    yield bytes.subarray(isEmpty ? 1 : 0);
+    // Sending is paced by the sizes of the pieces, so the bracket must not be one of its own.
+    yield isEmpty ? Buffer.concat([Buffer.from("["), bytes.subarray(1)]) : bytes;
     isEmpty = false;
   }
   tally.count = list.keys;
