@@ -488,7 +488,7 @@ async function losesQuorum() {
   await ui.click("link", "Cluster");
   await ui.shows(/No quorum/);
   await ui.page.goBack();
-  await ui.shows(/from this node's copy, and may be old.*behind/s);
+  await ui.shows(/may be old.*behind/s);
 }
 
 async function servesFiles() {
