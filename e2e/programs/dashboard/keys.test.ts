@@ -112,6 +112,21 @@ async function restoresAsItWas() {
   assert.deepEqual(await attached(), [undefined, undefined]);
 }
 
+async function plansFromNow() {
+  for (const value of ["one", "two"]) await client.write("behind", value);
+  await using ui = await open("keys?key=behind&view=history");
+  await ui.holdUpdates();
+  await ui.shows(/Version 2.*Version 1/s, ".history");
+  await client.write("behind", "three");
+  await putsBack(ui, 1, /− three\s+\+ one/);
+  assert.match(await ui.page.locator(".facts").first().innerText(), /Version\s+4/);
+  await client.write("behind", "five");
+  await ui.click("button", "Delete…");
+  await ui.shows(/has changed since the page showed it.*− one\s+\+ five/s, "dialog");
+  await ui.click("button", "Delete");
+  await ui.shows(/This key does not exist/);
+}
+
 async function explainsConflicts() {
   const { id: lease } = await client.leases.grant(600_000);
   await client.write("both", "first", { flags: "42", lease });
@@ -239,6 +254,7 @@ describe("the keys in the dashboard", NEEDS_CHROMIUM, () => {
   it("asks before typed text is lost", asksBeforeLosing);
   it("has the last version of a deleted key on top, also beside a longer name", showsLastVersion);
   it("puts a version back with its own flags and lease, and lists what differs", restoresAsItWas);
+  it("plans a dialog from the key as it is, though the page is behind", plansFromNow);
   it("shows a conflict with the text as it is now, and blames nobody", explainsConflicts);
   it("takes a write whose answer was lost for its own", knowsOwnWrite);
   it("keeps the tree current wherever it is scrolled", followsScrolledTree);

@@ -64,6 +64,19 @@ async function addsWaitingNode() {
   await ui.isAccessible();
 }
 
+async function plansFromNow() {
+  await using ui = await open("operations");
+  await ui.holdUpdates();
+  await ui.shows(/^3\s+learner\s/, rowOf(3));
+  await eventually("it votes", () => client.promote(3));
+  await ui.click("button", "Remove…", rowOf(2));
+  await ui.shows(/Afterwards: 2 voters/, "dialog");
+  await ui.click("button", "Cancel");
+  await client.demote(3);
+  await ui.click("button", "Demote…", rowOf(3));
+  await ui.shows(/The members have changed/, "dialog");
+}
+
 async function sendsOnce() {
   await using ui = await open("operations");
   ui.expectFailedRequests();
@@ -131,6 +144,7 @@ describe("the members in the dashboard", NEEDS_CHROMIUM, () => {
 
   it("is healthy with a standby, and offers it no vote", isHealthyWithStandby);
   it("adds a node that waits, promotes it, and undoes that", addsWaitingNode);
+  it("plans a change from the members as they are, though the page is behind", plansFromNow);
   it("sends a change once, and shows its outcome after the dialog was left", sendsOnce);
   it("takes a removed node neither for an agent nor for a member", showsRemoved);
   it("promises no change without a quorum", offersNothingWithoutQuorum);

@@ -51,6 +51,23 @@ async function staysAtInstance() {
   assert.equal(await ui.page.getByLabel("Reason").inputValue(), "half typed");
 }
 
+async function plansFromNow() {
+  for (const id of ["pay-1", "pay-2"]) await client.services.register("pay", { id });
+  await using ui = await open("services?service=pay&instance=edge/pay-1");
+  await ui.holdUpdates();
+  await ui.shows(/2 instances/);
+  await client.services.deregister({ service: "pay", id: "pay-2" });
+  await ui.click("button", "Begin maintenance…");
+  await ui.shows(/then has no instance that gets traffic/, "dialog");
+  await ui.click("button", "Cancel");
+  await ui.go("nodes?node=edge");
+  await ui.shows(/What runs on it.*pay-1/s);
+  const before = await ui.page.locator(".row.instance:not(:has-text('own API'))").count();
+  await client.services.register("pay", { id: "pay-3" });
+  await ui.click("button", "Begin maintenance…");
+  await ui.shows(new RegExp(`It has ${before + 1} instances`), "dialog");
+}
+
 async function reachesOldEvents() {
   await client.services.register("busy", { checks: PASSING });
   await client.services.heartbeat(
@@ -221,6 +238,7 @@ describe("services, nodes and locks in the dashboard", NEEDS_CHROMIUM, () => {
   after(() => Promise.all([browser.close(), cluster[Symbol.asyncDispose]()]));
 
   it("opens no instance by itself, and keeps a dialog whatever happens behind it", staysAtInstance);
+  it("tells what maintenance does as of now, though the page is behind", plansFromNow);
   it(
     "dates a failure however much has happened since, and leads to older events",
     reachesOldEvents,

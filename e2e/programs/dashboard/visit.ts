@@ -32,6 +32,8 @@ export interface Visit extends AsyncDisposable {
   enter(label: string | RegExp, text: string): Promise<void>;
   /** Goes to another view, such as `keys?key=a`, without a reload. */
   go(view: string): Promise<unknown>;
+  /** Reloads the page, which from then on neither polls nor watches, and so falls behind. */
+  holdUpdates(): Promise<unknown>;
   /** Resolves once the element is wholly within the window, and within the list that has it. */
   hasInSight(selector: string): Promise<unknown>;
   /** Fails for what axe-core finds serious, in the light and in the dark. */
@@ -75,6 +77,13 @@ export async function visit(
       await page.keyboard.press("Enter");
     },
     go: (view) => page.evaluate(`location.hash = ${JSON.stringify(`#/${view}`)}`),
+    async holdUpdates() {
+      await page.addInitScript(`{
+        const set = setTimeout;
+        window.setTimeout = (run, ms) => set(run, ms >= 500 ? 1e9 : ms);
+      }`);
+      await page.reload();
+    },
     hasInSight: (selector) =>
       eventually(`${selector} is in sight`, () =>
         page.evaluate(`new Promise((resolve) =>

@@ -37,7 +37,7 @@ export function BinaryKey({
       const conditions = [{ ...named, mod_revision: found?.modRevision ?? 0 }];
       const guarded = keys.transaction({ conditions, success: [{ op: "delete", ...named }] });
       if (!(await guarded.commit()).succeeded) throw changedMeanwhile();
-      live.refresh();
+      await live.refresh();
     },
   });
   return (

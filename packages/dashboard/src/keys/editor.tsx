@@ -17,6 +17,8 @@ interface EditorProps {
   readonly isNew?: boolean;
   /** The key as it is now. */
   readonly current?: Version | undefined;
+  /** The editor stays until this resolves, so that it does not give way to the old value. */
+  readonly onSaved?: () => Promise<void>;
   /** With the key, if it was saved. */
   readonly close: (saved?: string) => void;
 }
@@ -45,7 +47,7 @@ function inOtherForm({ form, text }: Draft): Pick<Draft, "form" | "text"> {
   return { form: other, text: fieldTextOf(other, bytes) };
 }
 
-function useDraft({ close, current, isNew = false, name }: EditorProps) {
+function useDraft({ close, current, isNew = false, name, onSaved }: EditorProps) {
   const { client, user } = useSession();
   const [resumed] = useState(() => draftAt({ user, isNew, name }));
   const [draft, setDraft] = useState(() => resumed ?? draftOf({ user, isNew, name }, current));
@@ -71,10 +73,13 @@ function useDraft({ close, current, isNew = false, name }: EditorProps) {
       if (CaucusError.from(thrown).outcome === "unknown") change({ isInDoubt: true });
       throw thrown;
     });
-    if (outcome.kind === "done") return end(key);
-    const stored = outcome.theirs;
-    if (draft.isInDoubt && stored && isSame(stored.value, value)) end(key);
-    else setConflict({ key, stored });
+    if (outcome.kind === "conflict") {
+      const stored = outcome.theirs;
+      const isOwn = draft.isInDoubt && stored && isSame(stored.value, value);
+      if (!isOwn) return setConflict({ key, stored });
+    }
+    await onSaved?.();
+    end(key);
   };
   return { change, conflict, draft, element: form, end, isResumed: resumed !== undefined, save };
 }

@@ -9,21 +9,20 @@ import { every, noneIf, onChange, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { exactMoment, number, size } from "../parts/words.ts";
 import { type Content, requireReplaced, type Version } from "./guarded-writes.ts";
+import { currentOf, type OfKey } from "./use-key.ts";
 import { Difference, Value } from "./value.tsx";
 
 const PAGE_VERSIONS = 8;
 const ONCE_MS = 3_600_000;
 
-interface HistoryProps {
-  readonly name: string;
+interface HistoryProps extends OfKey {
   readonly newest: Version;
-  /** Undefined if the key has been deleted. */
-  readonly current: Version | undefined;
   readonly mayWrite: boolean;
 }
 
-export function History({ current, mayWrite, name, newest }: HistoryProps): VNode {
+export function History({ live: key, mayWrite, name, newest }: HistoryProps): VNode {
   const { client } = useSession();
+  const current = key.value?.current;
   // It stays where it is while the key changes: nobody could read a list that moves.
   const [first, setFirst] = useState<Version>();
   const live = useLive(
@@ -54,7 +53,7 @@ export function History({ current, mayWrite, name, newest }: HistoryProps): VNod
                   {version.modRevision === current?.modRevision && " · current"}
                 </span>
                 {mayWrite && version.modRevision !== current?.modRevision && (
-                  <PutBack name={name} current={current} old={version} onDone={setFirst} />
+                  <PutBack name={name} live={key} old={version} onDone={setFirst} />
                 )}
               </header>
               <Change
@@ -84,7 +83,8 @@ export function History({ current, mayWrite, name, newest }: HistoryProps): VNod
 }
 
 /** The last version of a key that does not exist, as long as the history has its deletion. */
-export function DeletedHistory({ mayWrite, name }: Pick<HistoryProps, "mayWrite" | "name">): VNode {
+export function DeletedHistory(props: Omit<HistoryProps, "newest">): VNode {
+  const { name } = props;
   const { client } = useSession();
   const load = async (signal: AbortSignal) => {
     const { revision } = await client.retention({ signal });
@@ -107,13 +107,7 @@ export function DeletedHistory({ mayWrite, name }: Pick<HistoryProps, "mayWrite"
               Deleted at revision {number(change.revision)}
               <MadeBy name={name} revision={change.revision} />
             </Hint>
-            <History
-              key={change.revision}
-              name={name}
-              newest={last}
-              current={undefined}
-              mayWrite={mayWrite}
-            />
+<History key={change.revision} newest={last} {...props} />
           </>
         )
       }
@@ -150,7 +144,7 @@ async function lastOf<Item>(items: AsyncIterable<Item>): Promise<Item | undefine
 }
 
 /** Besides the value, a version has flags and a lease. */
-function Change({
+export function Change({
   before,
   version,
 }: {
@@ -173,19 +167,18 @@ function Change({
   );
 }
 
-interface PutBackProps extends Pick<HistoryProps, "current" | "name"> {
+interface PutBackProps extends OfKey {
   readonly old: Version;
   readonly onDone: (written: Version | undefined) => void;
 }
 
-function PutBack({ current, name, old, onDone }: PutBackProps): VNode {
+function PutBack({ live, name, old, onDone }: PutBackProps): VNode {
   const { client } = useSession();
-  const canHave = async (lease: string): Promise<boolean> =>
-    lease === current?.lease ||
-    (await client.leases
-      .show(lease, { limit: 1 })
-      .catch(noneIf("not_found", "permission_denied"))) !== undefined;
   const plan = async (): Promise<Plan> => {
+    const current = await currentOf(live);
+    const canHave = async (lease: string): Promise<unknown> =>
+      lease === current?.lease ||
+      (await client.leases.show(lease, { limit: 1 }).catch(noneIf("not_found", "permission_denied")));
     const lease = old.lease !== undefined && (await canHave(old.lease)) ? old.lease : undefined;
     const content = { value: old.value, flags: old.flags, lease };
     return {
@@ -208,12 +201,7 @@ function PutBack({ current, name, old, onDone }: PutBackProps): VNode {
       ),
       async act() {
         await requireReplaced(client, name, current, content);
-        onDone(
-          await client
-            .bytes()
-            .get(name)
-            .catch(() => undefined),
-        );
+        onDone(await currentOf(live).catch(() => undefined));
       },
     };
   };

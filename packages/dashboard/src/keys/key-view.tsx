@@ -10,8 +10,8 @@ import { visible } from "../parts/visible.tsx";
 import { number, size } from "../parts/words.ts";
 import { Editor } from "./editor.tsx";
 import { requireReplaced, type Version } from "./guarded-writes.ts";
-import { DeletedHistory, History } from "./history.tsx";
-import { useKey } from "./use-key.ts";
+import { Change, DeletedHistory, History } from "./history.tsx";
+import { currentOf, type OfKey, useKey } from "./use-key.ts";
 import { Value } from "./value.tsx";
 import { bestForm, FORMS } from "./value-forms.ts";
 
@@ -35,10 +35,7 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
   useEffect(() => {
     if (!isEditing && document.activeElement === document.body) edit.current?.focus();
   }, [isEditing]);
-  const close = (): void => {
-    live.refresh();
-    go("keys", { prefix, key });
-  };
+  const close = (): void => go("keys", { prefix, key });
   const actions = live.value && !isEditing && (
     <>
       {mayWrite && (
@@ -46,7 +43,7 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
           {current ? "Edit" : "Create"}
         </a>
       )}
-      {mayDelete && current && <Delete name={key} current={current} />}
+      {mayDelete && current && <Delete name={key} live={live} />}
     </>
   );
   return (
@@ -62,12 +59,13 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
       )}
       <Show live={live}>
         {() => {
-          if (isEditing) return <Editor name={key} current={current} close={close} />;
+          if (isEditing) return <Editor name={key} current={current} onSaved={live.refresh} close={close} />;
           if (current)
             return (
               <Existing
                 name={key}
                 current={current}
+                live={live}
                 mayWrite={mayWrite}
                 prefix={prefix}
                 view={view}
@@ -76,7 +74,7 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
           return (
             <>
               <Hint>This key does not exist. It appears here when it is written.</Hint>
-              {!isLocal && <DeletedHistory name={key} mayWrite={mayWrite} />}
+              {!isLocal && <DeletedHistory name={key} live={live} mayWrite={mayWrite} />}
             </>
           );
         }}
@@ -86,9 +84,9 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
 }
 
 function Existing(
-  props: KeyViewProps & { readonly current: Version; readonly mayWrite: boolean },
+  props: KeyViewProps & OfKey & { readonly current: Version; readonly mayWrite: boolean },
 ): VNode {
-  const { current, mayWrite, name: key, prefix, view } = props;
+  const { current, live, mayWrite, name: key, prefix, view } = props;
   const { createRevision, flags, holder, lease, modRevision, value, version } = current;
   const form = FORMS.find((each) => each === view) ?? bestForm(value);
   const chosen = view === "history" ? view : form;
@@ -116,7 +114,7 @@ function Existing(
         ))}
       </nav>
       {view === "history" ? (
-        <History name={key} newest={current} current={current} mayWrite={mayWrite} />
+        <History name={key} newest={current} live={live} mayWrite={mayWrite} />
       ) : (
         <Value label="Value" bytes={value} form={form} />
       )}
@@ -124,25 +122,35 @@ function Existing(
   );
 }
 
-function Delete({ current, name }: { readonly name: string; readonly current: Version }): VNode {
+function Delete({ live, name }: OfKey): VNode {
   const { client } = useSession();
-  const plan = (): Plan => ({
-    question: `Delete the key ${name}?`,
-    body: (
-      <>
-        <p>
-          <code>{visible(name)}</code> is deleted, unless it has changed since revision{" "}
-          {number(current.modRevision)}. You can put it back while the history is kept.
-        </p>
-        {current.holder !== undefined && (
-          <p class="notice warn">A session holds it, and loses that lock.</p>
-        )}
-        {current.lease !== undefined && (
-          <p class="notice warn">It has a lease. If it stands for a lock, its holder loses that.</p>
-        )}
-      </>
-    ),
-    act: () => requireReplaced(client, name, current, undefined),
-  });
+  const plan = async (): Promise<Plan> => {
+    const [shown, current] = [live.value?.current, await currentOf(live)];
+    return {
+      question: `Delete the key ${name}?`,
+      obstacle: current ? undefined : "It has been deleted meanwhile.",
+      body: current && (
+        <>
+          <p>
+            <code>{visible(name)}</code> is deleted, unless it has changed since revision{" "}
+            {number(current.modRevision)}. You can put it back while the history is kept.
+          </p>
+          {current.holder !== undefined && (
+            <p class="notice warn">A session holds it, and loses that lock.</p>
+          )}
+          {current.lease !== undefined && (
+            <p class="notice warn">It has a lease. If it stands for a lock, its holder loses that.</p>
+          )}
+          {current.modRevision !== shown?.modRevision && (
+            <>
+              <p class="notice warn">It has changed since the page showed it.</p>
+              <Change before={shown} version={current} />
+            </>
+          )}
+        </>
+      ),
+      act: () => requireReplaced(client, name, current, undefined).then(live.refresh),
+    };
+  };
   return <Confirm label="Delete" isGrave plan={plan} />;
 }

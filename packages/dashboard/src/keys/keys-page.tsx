@@ -132,7 +132,7 @@ function Level({ chosen, prefix }: { readonly prefix: string; readonly chosen: s
     sight.top = top;
     if (sight.isReading || live.error || !live.value || isCurrentAt(live.value, top)) return;
     sight.isReading = true;
-    live.refresh();
+    void live.refresh();
   };
   useEffect(() => look(Math.min(sight.top, live.value?.rows.length ?? 0)), [live.value]);
   return (

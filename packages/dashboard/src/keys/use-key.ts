@@ -33,3 +33,16 @@ export function useKey(key: string): Live<KeyState> {
     [key],
   );
 }
+
+export interface OfKey {
+  readonly name: string;
+  readonly live: Live<KeyState>;
+}
+
+/** What a change of the key is planned from. */
+export async function currentOf(live: Live<KeyState>): Promise<Version | undefined> {
+  const { current, isLocal } = await live.loadNow();
+  if (isLocal)
+    throw new CaucusError("unavailable", "the cluster does not confirm this key's value");
+  return current;
+}

@@ -131,7 +131,7 @@ function LeaseKeys({ lease }: { readonly lease: Lease }): VNode {
 interface EndLeaseProps {
   readonly id: string;
   readonly label: string;
-  readonly onDone: () => void;
+  readonly onDone: () => Promise<void>;
 }
 
 /** This is also how a lock is ended: many holders would not notice that only their key is gone. */

@@ -127,7 +127,7 @@ export function LockView({ name, place }: { readonly name: string; readonly plac
 interface ClaimRowProps {
   readonly claim: Claim;
   readonly place: Place;
-  readonly onDone: () => void;
+  readonly onDone: () => Promise<void>;
 }
 
 function ClaimRow({

@@ -3,7 +3,7 @@ import type { ServiceNode } from "@caucus/client";
 import type { VNode } from "preact";
 import { Badge, Facts, Hint, Panel, Show, type Tone } from "../parts/blocks.tsx";
 import { useSession } from "../parts/session.ts";
-import { every, useLive, useMay } from "../parts/use-live.ts";
+import { every, type Live, useLive, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
 import { isOwnApi } from "../services/announced.ts";
@@ -24,7 +24,7 @@ const TONES: Readonly<Record<ServiceNode["state"], Tone>> = {
 
 interface NodeViewProps {
   readonly node: ServiceNode;
-  readonly onChange: () => void;
+  readonly onChange: () => Promise<void>;
 }
 
 export function NodeBadge({ node: { maintenance, state } }: Pick<NodeViewProps, "node">): VNode {
@@ -44,11 +44,7 @@ export function NodeView({ node, onChange }: NodeViewProps): VNode {
     every(EVERY_MS),
     [name, node.state, node.hidden],
   );
-  const services = live.value?.filter((each) => !isOwnApi(each));
-  const refresh = (): void => {
-    onChange();
-    live.refresh();
-  };
+  const services = live.value && servicesIn(live.value);
   return (
     <div class="stack">
       <Panel
@@ -59,7 +55,7 @@ export function NodeView({ node, onChange }: NodeViewProps): VNode {
         }
         actions={
           mayRegister &&
-          services && <Maintenance node={node} services={services} onChange={refresh} />
+          services && <Maintenance node={node} live={live} onChange={onChange} />
         }
         isWanted={services !== undefined}
       >
@@ -95,6 +91,10 @@ export function NodeView({ node, onChange }: NodeViewProps): VNode {
   );
 }
 
+function servicesIn(all: readonly Listed[]): readonly Listed[] {
+  return all.filter((each) => !isOwnApi(each));
+}
+
 function countsOf(instances: readonly Listed[]): Parameters<typeof Counts>[0]["of"] {
   const counts = { passing: 0, warning: 0, critical: 0, hidden: 0 };
   for (const { isHidden, status } of instances) counts[isHidden ? "hidden" : status]++;
@@ -102,24 +102,24 @@ function countsOf(instances: readonly Listed[]): Parameters<typeof Counts>[0]["o
 }
 
 function Maintenance({
+  live,
   node,
   onChange,
-  services,
-}: NodeViewProps & { readonly services: readonly Listed[] }): VNode {
+}: NodeViewProps & { readonly live: Live<readonly Listed[]> }): VNode {
   const { client } = useSession();
   const { maintenance, name } = node;
   const set = (reason: string | undefined): Promise<void> =>
-    client.services.setNodeMaintenance(name, reason).then(onChange);
+    client.services.setNodeMaintenance(name, reason).then(onChange).then(live.refresh);
   return (
     <MaintenanceDialog
       of={`the node ${name}`}
       isOn={maintenance !== undefined}
-      isGrave={services.some(({ status }) => status !== "critical")}
+      isGrave={servicesIn(live.value ?? []).some(({ status }) => status !== "critical")}
       set={set}
-      beginning={
+      beginning={async () =>
         <>
           Every instance on <code>{visible(name)}</code> counts as critical until the maintenance
-          ends. It has {counted(services.length, "instance")}.
+          ends. It has {counted(servicesIn(await live.loadNow()).length, "instance")}.
         </>
       }
       ending={

@@ -1,15 +1,16 @@
 /** What can be done with one node, and what stands against it. */
-import type { Client, KnownMember } from "@caucus/client";
+import { CaucusError, type Client, type KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
 import { type Member, spareVoters, toleranceText } from "../cluster/health.ts";
 import type { ClusterState } from "../cluster/use-cluster.ts";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { PATIENTLY, useSession } from "../parts/session.ts";
+import type { Live } from "../parts/use-live.ts";
 import { counted } from "../parts/words.ts";
 
 interface Scene {
   readonly state: ClusterState;
-  readonly onDone: () => void;
+  readonly live: Live<ClusterState>;
 }
 
 interface Change {
@@ -33,29 +34,35 @@ function obstacleOf(
   return "Afterwards, too few voters would respond, and writes would stop. Add or start another one first.";
 }
 
-function Offer({
-  change,
-  label,
-  onDone,
-  state,
-}: Scene & { readonly label: string; readonly change: Change }): VNode {
+interface OfferProps extends Pick<Scene, "live"> {
+  readonly label: string;
+  /** False or undefined if it does not apply to these members. */
+  readonly changeOf: (members: readonly Member[]) => Change | false | undefined;
+}
+
+function Offer({ changeOf, label, live }: OfferProps): VNode {
   const { client } = useSession();
-  const { after, question, send, text } = change;
-  const voters = after.filter(({ role }) => role === "voter");
-  const plan = (): Plan => ({
-    question,
-    obstacle: obstacleOf(state, change),
-    body: (
-      <>
-        <p>{text}</p>
-        <p class={spareVoters(after) > 0 ? "notice good" : "notice warn"}>
-          Afterwards: {counted(voters.length, "voter")},{" "}
-          {voters.filter(({ answers }) => answers).length} answering. {toleranceText(after)}
-        </p>
-      </>
-    ),
-    act: () => send(client).then(onDone),
-  });
+  const plan = async (): Promise<Plan> => {
+    const state = await live.loadNow();
+    const change = changeOf(state.members);
+    if (!change) throw new CaucusError("conflict", "the members have changed meanwhile");
+    const { after, question, send, text } = change;
+    const voters = after.filter(({ role }) => role === "voter");
+    return {
+      question,
+      obstacle: obstacleOf(state, change),
+      body: (
+        <>
+          <p>{text}</p>
+          <p class={spareVoters(after) > 0 ? "notice good" : "notice warn"}>
+            Afterwards: {counted(voters.length, "voter")},{" "}
+            {voters.filter(({ answers }) => answers).length} answering. {toleranceText(after)}
+          </p>
+        </>
+      ),
+      act: () => send(client).then(live.refresh),
+    };
+  };
   return <Confirm label={label} isGrave={label === "Remove"} plan={plan} />;
 }
 
@@ -100,32 +107,35 @@ function changesOf(
   };
 }
 
-export function MemberChanges({ member, ...scene }: Scene & { readonly member: Member }): VNode {
-  const { members } = scene.state;
+export function MemberChanges({ live, member, state: { members } }: Scene & { readonly member: Member }): VNode {
   // The API names a member by its id, so a change might hit the other one.
   if (members.some(({ id, key }) => id === member.id && key !== member.key))
     return <div class="actions">Two members have this id; see caucus cluster explain.</div>;
+  const changeIn = (label: string, now: readonly Member[]) => {
+    const same = now.find(({ key }) => key === member.key);
+    return same && changesOf(same, now)[label];
+  };
   return (
     <div class="actions">
       {Object.entries(changesOf(member, members)).map(
         ([label, change]) =>
-          change && <Offer key={label} label={label} change={change} {...scene} />,
+          change && <Offer key={label} label={label} changeOf={(now) => changeIn(label, now)} live={live} />,
       )}
     </div>
   );
 }
 
-export function Add({ node, ...scene }: Scene & { readonly node: KnownMember }): VNode {
+export function Add({ live, node, state }: Scene & { readonly node: KnownMember }): VNode {
   const { isRemoved, rpcAddress = "" } = node;
   const id = Number(node.id);
   if (isRemoved) return <>Stop it; caucus rejoin empties it for a return.</>;
-  if (!Number.isInteger(id) || scene.state.members.some((member) => member.id === id))
+  if (!Number.isInteger(id) || state.members.some((member) => member.id === id))
     return <>A member has its id; see caucus cluster explain.</>;
-  const change: Change = {
+  const changeOf = (after: readonly Member[]): Change => ({
     question: `Add node ${id} at ${rpcAddress}?`,
     text: "It becomes a learner: it gets all the data, and has no vote until it is promoted.",
-    after: scene.state.members,
+    after,
     send: (client) => client.addLearner(id, { ...PATIENTLY, rpcAddress }),
-  };
-  return <Offer label="Add" change={change} {...scene} />;
+  });
+  return <Offer label="Add" changeOf={changeOf} live={live} />;
 }

@@ -39,7 +39,7 @@ function Members({ backups }: { readonly backups: VNode }): VNode {
         </Hint>
       </Panel>
     );
-  const { refresh: onDone, value: state } = live;
+  const state = live.value;
   return (
     <>
       <Panel title="Members">
@@ -59,7 +59,7 @@ function Members({ backups }: { readonly backups: VNode }): VNode {
                     </td>
                     <td class="code">{member.apiAddress}</td>
                     <td>
-                      <MemberChanges member={member} state={shown} onDone={onDone} />
+                      <MemberChanges member={member} state={shown} live={live} />
                     </td>
                   </tr>
                 ))}
@@ -75,7 +75,7 @@ function Members({ backups }: { readonly backups: VNode }): VNode {
       {state && (
         <Outsiders
           state={state}
-          actionFor={(node) => <Add node={node} state={state} onDone={onDone} />}
+          actionFor={(node) => <Add node={node} state={state} live={live} />}
         />
       )}
       {backups}

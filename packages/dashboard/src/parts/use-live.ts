@@ -1,6 +1,6 @@
 /** Keeps something that a node tells up to date. Through failures, the last answer stays. */
 import { CaucusError, type Client, type ErrorCode, type KeySelection } from "@caucus/client";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useSession } from "./session.ts";
 
 const RETRY_MS = 2_000;
@@ -12,7 +12,10 @@ export const WITHOUT_QUORUM: readonly ErrorCode[] = ["no_leader", "timeout", "un
 export interface Live<Value> {
   readonly value: Value | undefined;
   readonly error: CaucusError | undefined;
-  readonly refresh: () => void;
+  /** Loads and shows it at once. A dialog is planned from this, as `value` may be behind. */
+  readonly loadNow: () => Promise<Value>;
+  /** Like `loadNow`, but never rejects. A change waits for this, so that it ends on a current page. */
+  readonly refresh: () => Promise<void>;
 }
 
 /** Resolves when it is time to load again. */
@@ -55,6 +58,8 @@ export function onChange(
   };
 }
 
+function ignore(): void {}
+
 /** `inputs` say what is loaded: when they change, the last answer is dropped. */
 export function useLive<Value>(
   load: (signal: AbortSignal, before: Value | undefined) => Promise<Value>,
@@ -63,38 +68,50 @@ export function useLive<Value>(
 ): Live<Value> {
   const session = useSession();
   const subject = JSON.stringify(inputs);
-  const [round, setRound] = useState(0);
   const [state, setState] = useState<{
     subject: string;
     value?: Value | undefined;
     error?: CaucusError;
   }>();
   const shown = state?.subject === subject ? state : undefined;
-  useEffect(() => {
-    const stop = new AbortController();
-    const { signal } = stop;
-    const follow = async (): Promise<void> => {
-      for (let value = shown?.value; !signal.aborted; ) {
-        try {
-          value = await load(signal, value);
-          if (signal.aborted) return;
-          setState({ subject, value });
-          await trigger(signal, value).catch(() => pause(RETRY_MS, signal));
-        } catch (thrown) {
-          if (signal.aborted) return;
-          const error = CaucusError.from(thrown);
-          if (error.code === "unauthenticated") return session.end(error.message);
-          // What may no longer be seen does not stay on the screen.
-          if (error.code === "permission_denied") value = undefined;
-          setState({ subject, value, error });
-          await pause(RETRY_MS, signal);
-        }
+  const loop = useMemo(() => ({ stop: new AbortController(), isEnded: false }), [subject, session]);
+  /** Replaces the loop before it, whose answer may be older. */
+  const follow = async (first?: Promise<Value>): Promise<void> => {
+    loop.stop.abort();
+    loop.stop = new AbortController();
+    const { signal } = loop.stop;
+    for (let [value, answer] = [shown?.value, first]; !signal.aborted; answer = undefined) {
+      try {
+        value = await (answer ?? load(signal, value));
+        if (signal.aborted) return;
+        setState({ subject, value });
+        await trigger(signal, value).catch(() => pause(RETRY_MS, signal));
+      } catch (thrown) {
+        if (signal.aborted) return;
+        const error = CaucusError.from(thrown);
+        if (error.code === "unauthenticated") return session.end(error.message);
+        // What may no longer be seen does not stay on the screen.
+        if (error.code === "permission_denied") value = undefined;
+        setState({ subject, value, error });
+        await pause(RETRY_MS, signal);
       }
-    };
+    }
+  };
+  useEffect(() => {
     void follow();
-    return () => stop.abort();
-  }, [subject, round, session]);
-  return { value: shown?.value, error: shown?.error, refresh: () => setRound((last) => last + 1) };
+    return () => {
+      loop.isEnded = true;
+      loop.stop.abort();
+    };
+  }, [loop]);
+  const loadNow = (): Promise<Value> => {
+    // A dialog outlasts its view, so the end of that does not abort this.
+    const answer = load(new AbortController().signal, shown?.value);
+    if (!loop.isEnded) void follow(answer);
+    return answer;
+  };
+  const refresh = (): Promise<void> => loadNow().then(ignore, ignore);
+  return { value: shown?.value, error: shown?.error, loadNow, refresh };
 }
 
 export interface Growing<Value> extends Live<Value> {
@@ -108,11 +125,11 @@ export function useGrowing<Value>(
   trigger: Trigger<Value>,
   inputs: readonly unknown[],
 ): Growing<Value> {
-  const [limit, setLimit] = useState(firstLimit);
-  const live = useLive((signal) => load(signal, limit), trigger, inputs);
+  const limit = useRef(firstLimit);
+  const live = useLive((signal) => load(signal, limit.current), trigger, inputs);
   const more = (): void => {
-    setLimit(5 * limit);
-    live.refresh();
+    limit.current *= 5;
+    void live.refresh();
   };
   return { ...live, more };
 }

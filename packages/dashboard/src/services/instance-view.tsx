@@ -3,18 +3,17 @@ import type { VNode } from "preact";
 import { Facts, Hint, Panel } from "../parts/blocks.tsx";
 import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
-import { useMay } from "../parts/use-live.ts";
+import { type Live, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
 import { Check } from "./check.tsx";
+import { pathOf, type WholeService } from "./instances.tsx";
 import { MaintenanceDialog } from "./maintenance.tsx";
 import { addressText, InstanceBadge, type Listed, metaTags, Tags } from "./status.tsx";
 
 interface InstanceViewProps {
   readonly instance: Listed;
-  /** How many other instances of the service get traffic. */
-  readonly others: number;
-  readonly onChange: () => void;
+  readonly live: Live<WholeService>;
 }
 
 export function InstanceView(props: InstanceViewProps): VNode {
@@ -70,11 +69,13 @@ export function InstanceView(props: InstanceViewProps): VNode {
   );
 }
 
-function Maintenance({ instance, onChange, others }: InstanceViewProps): VNode {
+function Maintenance({ instance, live }: InstanceViewProps): VNode {
   const { client } = useSession();
   const { id, maintenance, node, service } = instance;
   const set = (reason: string | undefined): Promise<void> =>
-    client.services.setMaintenance({ service, id, node }, reason).then(onChange);
+    client.services.setMaintenance({ service, id, node }, reason).then(live.refresh);
+  const othersIn = (whole: WholeService | undefined): number =>
+    whole?.instances.filter((each) => pathOf(each) !== pathOf(instance) && each.status !== "critical").length ?? 0;
   const named = (
     <>
       Instance <code>{visible(id)}</code> on the node <code>{visible(node)}</code>
@@ -84,16 +85,17 @@ function Maintenance({ instance, onChange, others }: InstanceViewProps): VNode {
     <MaintenanceDialog
       of={`the instance ${id} on ${node}`}
       isOn={maintenance !== undefined}
-      isGrave={others === 0}
+      isGrave={othersIn(live.value) === 0}
       set={set}
-      beginning={
-        <>
+      beginning={async () => {
+        const others = othersIn(await live.loadNow());
+        return <>
           {named} counts as critical until the maintenance ends.{" "}
           {others === 0
             ? "The service then has no instance that gets traffic."
             : `The service keeps ${counted(others, "other instance")}.`}
         </>
-      }
+      }}
       ending={<>{named} gets traffic again, if its checks pass.</>}
     />
   );

@@ -9,7 +9,7 @@ interface MaintenanceProps {
   /** An undefined reason ends the maintenance. */
   readonly set: (reason: string | undefined) => Promise<void>;
   /** What beginning it, and ending it, would do. */
-  readonly beginning: ComponentChildren;
+  readonly beginning: () => Promise<ComponentChildren>;
   readonly ending: ComponentChildren;
 }
 
@@ -26,11 +26,11 @@ export function MaintenanceDialog({
     body: <p>{ending}</p>,
     act: () => set(undefined),
   });
-  const begin = (): Plan => ({
+  const begin = async (): Promise<Plan> => ({
     question: `Take ${of} out of traffic?`,
     body: (
       <>
-        <p>{beginning}</p>
+        <p>{await beginning()}</p>
         <label>
           Reason
           <input name="reason" maxLength={250} required pattern=".*\S.*" title="More than blanks" />

@@ -67,7 +67,7 @@ export function ServiceHistory({ hidesDefault, news, of, title }: ServiceHistory
   const live = useGrowing(FIRST_EVENTS, load, every(EVERY_MS), [of, hidesDefault]);
   const seen = useRef(news);
   useEffect(() => {
-    if (seen.current !== undefined && seen.current !== news) live.refresh();
+    if (seen.current !== undefined && seen.current !== news) void live.refresh();
     seen.current = news;
   }, [news]);
   return (

@@ -138,7 +138,6 @@ function Service({ chosen, find, index, match, name: service }: ServiceProps): V
   const instances = value?.instances ?? [];
   const shown = useMemo(() => matching(instances, match), [value, match]);
   const instance = instances.find((each) => pathOf(each) === chosen);
-  const others = instances.filter((each) => each !== instance && each.status !== "critical").length;
   return (
     <>
       <Panel
@@ -175,7 +174,7 @@ function Service({ chosen, find, index, match, name: service }: ServiceProps): V
         </Show>
       </Panel>
       {instance && (
-        <InstanceView key={chosen} instance={instance} others={others} onChange={live.refresh} />
+        <InstanceView key={chosen} instance={instance} live={live} />
       )}
       {chosen !== undefined && value && !instance && (
         <Panel
