@@ -1,5 +1,6 @@
 /** Reads the records of many events together, because a call of the database costs more than a record. */
 import { dataKey, versionKey } from "../../model/key-layout.ts";
+import { compareBytes } from "../../model/key-range.ts";
 import type { KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
@@ -40,11 +41,14 @@ export function* recordsOf(
         reader,
         events.map(({ event, revision }, at) => keyOf(event, revision, at)),
       );
-    const current = read(({ key, kind }) => (kind === "put" ? dataKey(key) : undefined));
-    // The current record names the revision that ended the one before it. Older ones need a scan.
+    const ended = events.map((_, at) => endOf(all, from + at));
+    const current = read(({ key, kind }, _, at) =>
+      kind === "put" && ended[at] === undefined ? dataKey(key) : undefined,
+    );
+    // The current record names the revision that ended the one before it. Other records need a scan.
     const replaced = read(({ key }, revision, at) => {
-      const modRevision = current[at]?.modRevision ?? 0;
-      return modRevision > revision ? versionKey(key, modRevision) : undefined;
+      const end = ended[at] ?? current[at]?.modRevision ?? 0;
+      return end > revision ? versionKey(key, end) : undefined;
     });
     const before = read(({ key, previousRevision }, revision) =>
       hasPrevious && revision > compactedRevision && previousRevision !== 0
@@ -62,6 +66,17 @@ export function* recordsOf(
         previous: previous && completeRecord(reader, key, previous),
       };
     }
+  }
+  return undefined;
+}
+
+/** The revision that has replaced or deleted the record of a put, if that is among the events. */
+function endOf(all: readonly DatedEvent[], place: number): number | undefined {
+  const { event, revision } = all[place] as DatedEvent;
+  for (let at = place + 1; event.kind === "put" && at < all.length; at++) {
+    const later = all[at] as DatedEvent;
+    const isNext = later.event.previousRevision === revision && later.revision > revision;
+    if (isNext && compareBytes(later.event.key, event.key) === 0) return later.revision;
   }
   return undefined;
 }
