@@ -73,7 +73,19 @@ testMutants("watches", [
     "a quiet crowd waits for a round",
     CROWDS,
     "a quiet crowd",
-    node("watch/watch-hub", "watch.eventsMs / roundMs", "watch.toldMs / roundMs"),
+    node("watch/rounds", "{ connection, eventsMs }", "{ connection, toldMs: eventsMs }"),
+  ],
+  [
+    "a crowd is told in one burst",
+    CROWDS,
+    "all through a round",
+    node("watch/rounds", "connection * OFFSET_MS", "0"),
+  ],
+  [
+    "the cache drops what another feed wants",
+    CROWDS,
+    "only one watch wants",
+    node("watch/watch-hub", "feedsOf(key).length === 1", "feedsOf(key).length > 0"),
   ],
   [
     "a compaction overtakes a crowd",

@@ -5,6 +5,7 @@ import { encodeUtf8, latin1 } from "@caucus/base";
 import {
   type Command,
   currentRevision,
+  type KeyRange,
   keyAfter,
   openDeletion,
   type StateReader,
@@ -31,6 +32,7 @@ class Scene {
   /** The rows that the hub has read, apart from the counters, and its calls of the state. */
   rows = 0;
   calls = 0;
+  scans = 0;
   nowMs = 0;
   readonly told: Client[] = [];
   readonly ends: string[] = [];
@@ -53,7 +55,10 @@ class Scene {
     this.hub = new WatchHub({
       state: {
         get: (key) => counted(Number(key[0] !== 0x6d), state.get(key)),
-        scan: (range) => counted(Math.max(1, state.scan(range).length), state.scan(range)),
+        scan: (range) => {
+          this.scans++;
+          return counted(Math.max(1, state.scan(range).length), state.scan(range));
+        },
       },
       nowMs: () => this.nowMs,
       turn: (work) => void this.#turns.push(work),
@@ -150,6 +155,31 @@ test("N370: watches of different ranges that have fallen behind share their read
   assert.equal(messages.length, 500);
   for (const { batches } of others)
     assert.ok(batches.flat().every((message, at) => message === messages[at]));
+});
+
+test("N370: what only one watch wants is not kept for long, unlike what a second one wants", () => {
+  const rowsOfLate = (others: readonly KeyRange[]): number => {
+    const scene = new Scene();
+    for (const range of [under("a"), ...others]) scene.open({ range });
+    const revision = scene.apply(...times(500, (at) => putOf(`a${at}`))) - 99;
+    return scene.rowsOf(() => scene.open({ range: under("a"), revision }));
+  };
+  assert.ok(rowsOfLate([]) >= 200, "it reads 100 events and their records");
+  assert.ok(rowsOfLate([under("")]) < 150, "it reads no record");
+  assert.equal(rowsOfLate([under("a")]), 0);
+});
+
+test("the versions of a key are read without a scan for each", () => {
+  const scene = new Scene();
+  const revision = scene.apply(putOf("a0"));
+  scene.apply(...times(999, (at) => putOf(`a${(at + 1) % 2}`)));
+  const client = scene.open({ range: under("a"), revision });
+  scene.work();
+  assert.deepEqual(
+    eventsOf(client).map(({ record }) => record?.version),
+    times(1_000, (at) => 1 + (at >> 1)),
+  );
+  assert.ok(scene.scans < 100, `${scene.scans} scans`);
 });
 
 test("N370: a watch gets previous records exactly if it has asked, and none that is compacted", () => {
@@ -276,6 +306,21 @@ test("N371: a quiet crowd is told at once, a busy one in rounds, and a lone watc
   scene.pass(100);
   scene.apply(putOf("a"));
   expect([1, 3, 1], [1, 1]);
+});
+
+test("N371: the connections of a busy crowd are told one after another, all through a round", () => {
+  const scene = new Scene();
+  for (let at = 0; at < 1_000; at++) scene.open({ range: single("a"), connection: at % 10 });
+  scene.apply(putOf("a"), putOf("a"));
+  const toldInMs = times(100, () => {
+    scene.told.length = 0;
+    scene.pass(1);
+    return scene.told.length;
+  });
+  assert.deepEqual(
+    toldInMs.filter((told) => told > 0),
+    times(10, () => 100),
+  );
 });
 
 test("N371: watches whose clients don't read are no crowd", () => {

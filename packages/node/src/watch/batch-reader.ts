@@ -47,7 +47,7 @@ export class BatchReader {
   *read(watch: OpenWatch, last: number): Generator<void, Batch | undefined> {
     const { feed, next: from } = watch;
     if (from.revision < this.compactedRevision) return undefined;
-    const name = `${from.revision} ${from.part} ${from.place} ${feed.name}`;
+    const name = batchName(feed, from);
     const known = this.cache.batch(name);
     const isNear = feed.covers(from);
     // A recent batch is made anew if it can be longer now, or the watch would never catch up.
@@ -56,6 +56,13 @@ export class BatchReader {
     const batch = yield* this.#make(watch, last);
     if (batch && (batch.isCut || !isNear || feed.watches > 1)) this.cache.keepBatch(name, batch);
     return batch;
+  }
+
+  /** Drops the batch that began at `from`, and the revisions in it, as far as the watch has passed them. */
+  forget({ feed, next }: OpenWatch, from: EventPosition, batch: Batch): void {
+    if (next === batch.next) this.cache.forget(batchName(feed, from));
+    for (const { revision } of batch.messages)
+      if (revision < next.revision) this.cache.forget(revision);
   }
 
   *#make(watch: OpenWatch, last: number): Generator<void, Batch | undefined> {
@@ -111,6 +118,10 @@ export class BatchReader {
     const longer = Math.min(Math.max(FIRST_STRIDE, 8 * stride), PARTS_MAX);
     return { wanted, next, stride: isSparse ? 0 : longer };
   }
+}
+
+function batchName(feed: Feed, { part, place, revision }: EventPosition): string {
+  return `${revision} ${part} ${place} ${feed.name}`;
 }
 
 /** A batch that is being made. Its methods return where the batch ends, or undefined if it goes on. */

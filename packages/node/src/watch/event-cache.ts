@@ -79,6 +79,13 @@ export class EventCache {
     this.#set(name, { value: batch, bytes: OBJECT_BYTES + name.length + COPIES * batch.bytes });
   }
 
+  /** Takes the name of a batch, or a revision for its first part. */
+  forget(key: string | number): void {
+    this.#youngBytes -= this.#young.get(key)?.bytes ?? 0;
+    this.#young.delete(key);
+    this.#old.delete(key);
+  }
+
   keep(read: RevisionEvents): CachedPart {
     const known = this.#part(read);
     if (known !== undefined) return known;
@@ -188,10 +195,8 @@ export class EventCache {
   }
 
   #set(key: string | number, entry: Entry): void {
-    this.#youngBytes -= this.#young.get(key)?.bytes ?? 0;
-    this.#young.delete(key);
+    this.forget(key);
     if (this.#youngBytes + entry.bytes > generationBytes()) this.age();
-    this.#old.delete(key);
     this.#young.set(key, entry);
     this.#youngBytes += entry.bytes;
   }

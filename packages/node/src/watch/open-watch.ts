@@ -25,6 +25,8 @@ export class OpenWatch {
   dueMs = 0;
   /** When it was last told events. */
   eventsMs: number = Number.NEGATIVE_INFINITY;
+  /** Of all batches that it was offered. */
+  toldBytes = 0;
   /** When it was last told anything; monotonic. */
   toldMs: number;
   /** N79: whether the last message has told the client why there is no news. */
@@ -62,10 +64,11 @@ export class OpenWatch {
   }
 
   /** Tells as much of a batch as the sink takes, and moves on by that much. */
-  tellBatch({ messages, next, stride }: Batch, nowMs: number): void {
+  tellBatch({ bytes, messages, next, stride }: Batch, nowMs: number): void {
     const { count, state } = this.#offer(messages);
     this.#setFull(state !== "ready");
     this.stride = stride;
+    this.toldBytes += bytes;
     if (count === messages.length) this.next = next;
     else if (count > 0) this.next = beginOf((messages[count] as RevisionMessage).revision);
     if (count === 0) return;

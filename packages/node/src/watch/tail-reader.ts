@@ -68,6 +68,11 @@ export class TailReader {
     return this.passed >= revision && !(isOver && followed !== undefined && followed <= revision);
   }
 
+  /** The feeds whose range has the key. */
+  feedsOf(key: Uint8Array): readonly Feed[] {
+    return this.#index.find(key);
+  }
+
   /** Counts one more watch of the query. */
   join(query: WatchQuery): Feed {
     if (this.#feeds.size === 0) this.#skipAll(readCounters(this.#parts.state));
@@ -158,7 +163,7 @@ export class TailReader {
   #note(part: RevisionEvents, touched: Set<Feed>): void {
     const feeds = new Set<Feed>();
     for (const event of part.events) {
-      for (const feed of this.#index.find(event.key))
+      for (const feed of this.feedsOf(event.key))
         if (!feeds.has(feed) && isWanted(feed.query, event)) feeds.add(feed);
     }
     if (feeds.size === 0) return;

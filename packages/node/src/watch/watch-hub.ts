@@ -23,7 +23,6 @@ import {
   readStateLevel,
   STATE_LEVEL,
   type StateReader,
-  THRESHOLDS,
 } from "@caucus/kv";
 import type { KeyWatch, WatchEnd, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import type { WatchCounts } from "../api/node-metrics.ts";
@@ -31,9 +30,10 @@ import { BatchReader } from "./batch-reader.ts";
 import type { Feed } from "./feed.ts";
 import { Heap } from "./heap.ts";
 import { OpenWatch } from "./open-watch.ts";
+import { isToldEarlier, nextRoundMs, roundMsOf } from "./rounds.ts";
 import { Stragglers } from "./stragglers.ts";
 import { TailReader } from "./tail-reader.ts";
-import { beginOf } from "./watch-events.ts";
+import { type Batch, beginOf } from "./watch-events.ts";
 
 /** A watch that was told nothing for this long gets a mark, in ms. */
 const QUIET_MS = 10_000;
@@ -44,11 +44,11 @@ const TURN_MS = 4;
 /** An unused index is kept for longer than the 10 minutes after which a blocking query comes again. */
 const INDEX_KEPT_MS = 660_000;
 
-/** N371: the longest that a watch waits for further events, however large its crowd is. */
-const PACE_MS_MAX = 100;
-
 /** What no watch has read for so long, or twice as long, leaves the cache. */
 const CACHE_KEPT_MS = 5_000;
+
+/** So much of what a watch is told first stays in the cache, for others that are about to open. */
+const FIRST_BYTES_KEPT: number = 16 * 1_024;
 
 export interface WatchHubParts {
   readonly state: StateReader;
@@ -78,10 +78,8 @@ export class WatchHub {
   readonly #parked = new Heap<OpenWatch>(isPassedEarlier);
   /** Watches that keep up, and have something to be told. No long read comes before their turns. */
   readonly #woken = new Set<OpenWatch>();
-  /** N371: the same for those of a crowd. Each connection gets all its messages of a round together. */
-  readonly #paced = new Heap<OpenWatch>(
-    (one, other) => (one.dueMs - other.dueMs || one.connection - other.connection) < 0,
-  );
+  /** N371: the same for those of a crowd. */
+  readonly #paced = new Heap<OpenWatch>(isToldEarlier);
   /** Watches that are behind and can take more, in the order of their turns. */
   readonly #behind = new Set<OpenWatch>();
   readonly #stragglers = new Stragglers();
@@ -262,21 +260,15 @@ export class WatchHub {
     else this.#woken.add(watch);
   }
 
-  /**
-   * N371: a crowd costs the node and its clients far less if each message has several revisions. So it is told in
-   * rounds, which are the longer the larger it is. A watch that has had no event in the last round does not wait.
-   */
   #wakeFeeds(feeds: ReadonlySet<Feed>): void {
-    let crowd = 0;
-    for (const { stalled, watches } of feeds) crowd += watches - stalled;
-    const roundMs = Math.min(Math.floor(crowd * THRESHOLDS.watch.paceMsPerWatch), PACE_MS_MAX);
+    const roundMs = roundMsOf(feeds);
     for (const feed of feeds) {
       for (const watch of this.#idle.get(feed) ?? []) {
         if (roundMs === 0 || watch.isFull) this.#wake(watch);
         else {
           this.#activate(watch);
           watch.stage = "paced";
-          watch.dueMs = Math.max(0, Math.floor(watch.eventsMs / roundMs + 1) * roundMs);
+          watch.dueMs = nextRoundMs(watch, roundMs);
           this.#paced.add(watch);
         }
       }
@@ -425,10 +417,19 @@ export class WatchHub {
         const oldest = readCounters(state).history.compactedRevision;
         return this.#close(watch, { kind: "compacted", oldest });
       }
+      const from = watch.next;
       watch.tellBatch(batch, nowMs());
+      if (this.#isAlone(watch, batch)) this.#reader.forget(watch, from, batch);
       watch.next = feed.skip(watch.next, last);
     }
     if (!watch.isFull) this.#giveMark(watch);
+  }
+
+  /** N370: what outlives two collections of young objects costs a full one, which holds up every client. */
+  #isAlone({ feed, toldBytes }: OpenWatch, { messages }: Batch): boolean {
+    const key = messages[0]?.events[0]?.key;
+    if (feed.watches > 1 || toldBytes <= FIRST_BYTES_KEPT || key === undefined) return false;
+    return this.#tail.feedsOf(key).length === 1;
   }
 
   readonly #useIndex = (): EventIndex => {
