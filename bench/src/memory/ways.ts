@@ -1,7 +1,7 @@
 /** The heavy requests in each API. An answer is a stream, which its client reads at its own pace. */
 import { once } from "node:events";
 import { request as httpRequest, type IncomingMessage } from "node:http";
-import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
+import { type ClientHttp2Session, connect as connectHttp2, constants } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { PassThrough, type Readable } from "node:stream";
 import { text } from "node:stream/consumers";
@@ -135,6 +135,8 @@ const BY_MOD_REVISION = 3;
 
 export class GrpcClient extends Client {
   readonly #session: ClientHttp2Session;
+  /** A port that is full names its limit in a GOAWAY, after which clients repeat their calls elsewhere. */
+  #refusal: Refusal | undefined;
 
   constructor(port: Port, localAddress: string) {
     super(port, localAddress, "h2");
@@ -144,6 +146,9 @@ export class GrpcClient extends Client {
       maxSessionMemory: 1_000,
     });
     this.#session.on("error", () => {});
+    this.#session.on("goaway", (code: number, _lastId: number, said?: Buffer) => {
+      if (code === constants.NGHTTP2_REFUSED_STREAM && said) this.#refusal = new Refusal(`${said}`);
+    });
     this.#session.once("connect", () => this.#session.setLocalWindowSize(WINDOW_BYTES));
   }
 
@@ -191,6 +196,7 @@ export class GrpcClient extends Client {
         if (failure !== undefined) reject(failure);
       };
       const finish = (): void => {
+        failure = this.#refusal ?? failure;
         if (failure === undefined) answer.end();
         else answer.destroy(failure);
         reject(failure);
