@@ -58,3 +58,18 @@ test("H261: a sorted range that would not fit is refused with its remedies, whic
   assert.equal((await must(client, "Range", under("k/"))).kvs?.length, 22);
   await member.isIdle();
 });
+
+test("N65: a small value is read before a crowd has its large ones", async () => {
+  await using member = await startMember();
+  await fill(member, "large", 1, MIB);
+  await fill(member, "small", 1);
+  const { service } = member.node;
+  const sizes: (number | undefined)[] = [];
+  const read = async (prefix: string): Promise<unknown> => {
+    const { record } = await service.get(Buffer.from(numbered(prefix, 1).join()));
+    return sizes.push(record?.value.length);
+  };
+  await Promise.all([...Array(100).fill("large"), "small"].map(read));
+  assert.ok(sizes.indexOf(1) < 50, `${sizes.indexOf(1)} large values came first`);
+  assert.equal(sizes.filter((size) => size === MIB).length, 100);
+});

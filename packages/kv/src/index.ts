@@ -134,7 +134,13 @@ export {
   revisionsAround,
 } from "./core/history/revision-dates.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
-export { completeRecord, getRecord, valueBytesOf, withoutValue } from "./core/keys/key-records.ts";
+export {
+  completeRecord,
+  getRecord,
+  getSmallRecord,
+  valueBytesOf,
+  withoutValue,
+} from "./core/keys/key-records.ts";
 export {
   currentRevision,
   entriesOf,

@@ -40,6 +40,7 @@ function begin(others = 0) {
         .then(work)
         .catch((thrown) => Promise.reject(CaucusError.from(thrown))),
     owe() {},
+    callFor: async <Result>(_owner: unknown, _of: string, work: () => Result) => work(),
     runFor: (_owner: unknown, _of: string, work: () => void) => work(),
   };
   const clock = { monotonicMs: () => 0, wallMs: () => 0 };

@@ -81,6 +81,7 @@ const LEVEL = { level: KNOWN_STATE_LEVEL, members: ["self"] };
 const SLICES = {
   call: async <Result>(_of: string, work: () => Result) => work(),
   owe() {},
+  callFor: async <Result>(_owner: unknown, _of: string, work: () => Result) => work(),
   runFor: (_owner: unknown, _of: string, work: () => void) => work(),
 };
 const AT_ONCE = { slices: SLICES, readers: new Readers(SLICES) };

@@ -7,6 +7,7 @@ import {
   GuardedReader,
   getRecord,
   getRecordAt,
+  getSmallRecord,
   type KeyRange,
   keyProblem,
   listRecords,
@@ -18,6 +19,7 @@ import {
   revisionProblem,
   type StateReader,
   stateBefore,
+  valueBytesOf,
 } from "@caucus/kv";
 import type {
   HistoryReading,
@@ -80,6 +82,19 @@ export function readKey(
   checkRevision(state, revision);
   const record = revision === undefined ? getRecord(state, key) : getRecordAt(state, key, revision);
   return { record, revision: currentRevision(state) };
+}
+
+/** Like {@link readKey}, but undefined if the key's current value has more than `bytesMax`. */
+export function readSmallKey(
+  state: StateReader,
+  key: Uint8Array,
+  revision: number | undefined,
+  bytesMax: number,
+): KeyReading | undefined {
+  if (revision !== undefined)
+    return valueBytesOf(state, key) > bytesMax ? undefined : readKey(state, key, revision);
+  const record = getSmallRecord(state, key, bytesMax);
+  return record === "large" ? undefined : { record, revision: currentRevision(state) };
 }
 
 /** Like {@link readKey}, for the first records of a range. */

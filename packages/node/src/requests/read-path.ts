@@ -25,7 +25,7 @@ const LOOK_EVERY_MS = 200;
 
 export interface ReadPathParts
   extends Pick<NodeContext, "clock" | "deadlines" | "signal" | "state"> {
-  readonly slices: Pick<NodeContext["slices"], "call" | "owe" | "runFor">;
+  readonly slices: Pick<NodeContext["slices"], "call" | "callFor" | "owe" | "runFor">;
   readonly barrier: Pick<ReadBarrier, "pass">;
   readonly deletionWaits: Pick<DeletionWaits, "wait">;
   readonly knowsLeader: () => boolean;

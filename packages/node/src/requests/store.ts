@@ -78,6 +78,7 @@ import {
   checkRange,
   readHistory,
   readKey,
+  readSmallKey,
 } from "../replica/state-reads.ts";
 import type { ReadTask } from "../runtime/readers.ts";
 import type { Authorizer } from "./authorizer.ts";
@@ -100,6 +101,9 @@ export interface StoreParts extends Omit<ConsulReadsParts, "require">, OldValues
   /** See `DiskOrders`. */
   readonly isHistoryTooLarge?: () => boolean;
 }
+
+/** N65: a crowd that reads larger values would keep small requests waiting for seconds. */
+const ORDINARY_VALUE_BYTES_MAX: number = 32 * 1_024;
 
 export class Store implements KeyValues, Leases {
   readonly write: KeyValues["write"];
@@ -132,16 +136,24 @@ export class Store implements KeyValues, Leases {
   }
 
   get(key: Uint8Array, options: ReadOptions = {}): Promise<KeyReading> {
-    const { slices } = this.#parts;
+    const { slices, state: store } = this.#parts;
+    const { revision } = options;
+    const checked = (reading: KeyReading): KeyReading => {
+      if (revision !== undefined) this.#oldValues?.checkKey(key, reading);
+      slices.owe(reading.record?.value.length ?? 0);
+      return reading;
+    };
     return this.#read(options, {
       required: [onKeys("read", { key })],
       workClass: "ordinary",
       validate: () => checkKey(key),
-      query: (state) => {
-        const reading = readKey(state, key, options.revision);
-        if (options.revision !== undefined) this.#oldValues?.checkKey(key, reading);
-        slices.owe(reading.record?.value.length ?? 0);
-        return reading;
+      query: (state, { context, guard }) => {
+        const small = readSmallKey(state, key, revision, ORDINARY_VALUE_BYTES_MAX);
+        if (small !== undefined) return checked(small);
+        return slices.callFor(context, "values", () => {
+          this.#parts.require();
+          return checked(readKey(guard(store), key, revision));
+        });
       },
     });
   }

@@ -4,17 +4,17 @@ import { FairQueue, type WorkOwner } from "./fair-queue.ts";
 /**
  * Classes of client work. No class has to wait for another. `watching`: health checks and metrics.
  * `connecting`: new connections. `reading`: what clients send in large pieces. `ordinary`: most
- * requests. `long`: replies with many records, and large bodies. `events`: telling watches what has
- * changed.
+ * requests. `values`: reading one large value. `long`: replies with many records, and large bodies.
+ * `events`: telling watches what has changed.
  */
-export type WorkClass = "watching" | "connecting" | "reading" | "ordinary" | "long" | "events";
+export type WorkClass = keyof typeof SLICE_MS | "long" | "events";
 
 /**
  * Time that each class gets per turn of the event loop, in ms. Work that has begun always finishes.
  * All writes proposed in one turn form one batch for Raft. Ordinary requests get the longest slice,
  * because a write costs less CPU time in a larger batch.
  */
-const SLICE_MS = { watching: 5, connecting: 5, reading: 2, ordinary: 20 } as const;
+const SLICE_MS = { watching: 5, connecting: 5, reading: 2, ordinary: 20, values: 5 } as const;
 
 /**
  * Long work and events each get this share of the time that the last turn took, within these limits.
@@ -80,6 +80,7 @@ export class TimeSlices {
     connecting: newQueue(),
     reading: newQueue(),
     ordinary: newQueue(),
+    values: newQueue(),
     long: newQueue(),
     events: newQueue(),
   };
@@ -217,7 +218,7 @@ export class TimeSlices {
   }
 
   #turn(nowMs: number): void {
-    const { watching, connecting, reading, ordinary, long, events } = this.#queues;
+    const { watching, connecting, reading, ordinary, values, long, events } = this.#queues;
     this.#owedMs = 0;
     this.#serve(watching, SLICE_MS.watching);
     this.#isResting = this.#mayRest(nowMs) && this.#isConnecting && this.waiting > 0;
@@ -228,6 +229,7 @@ export class TimeSlices {
     this.#serve(reading, SLICE_MS.reading);
     const leftMs = this.#serve(ordinary, SLICE_MS.ordinary);
     this.#serve(this.#arrivals, leftMs);
+    this.#serve(values, SLICE_MS.values);
     this.#serve(events, this.#bulkMs);
     this.#serve(long, this.#bulkMs);
   }

@@ -32,6 +32,18 @@ export function getRecord(reader: PointReader, key: Uint8Array): KeyRecord | und
   return bytes === undefined ? undefined : completeRecord(reader, key, decodeStoredRecord(bytes));
 }
 
+/** Like {@link getRecord}, but a value of more than `bytesMax` is not read. */
+export function getSmallRecord(
+  reader: PointReader,
+  key: Uint8Array,
+  bytesMax: number,
+): KeyRecord | "large" | undefined {
+  const bytes = reader.get(dataKey(key));
+  if (bytes === undefined) return undefined;
+  const stored = decodeStoredRecord(bytes);
+  return stored.valueBytes > bytesMax ? "large" : completeRecord(reader, key, stored);
+}
+
 /** The size of a key's value, which is not read if it is large; 0 if the key does not exist. */
 export function valueBytesOf(reader: PointReader, key: Uint8Array): number {
   const bytes = reader.get(dataKey(key));
