@@ -7,7 +7,7 @@ import { identityOf } from "@caucus/security";
 import {
   type Applicant,
   Call,
-  type ClientCounts,
+  type CallPlaces,
   type Entrance,
   EXPIRING,
   RequestContext,
@@ -71,7 +71,7 @@ export class Dispatcher {
 
 class EtcdCall implements Applicant {
   readonly context: RequestContext;
-  readonly backlog: ClientCounts;
+  readonly backlog: CallPlaces;
   readonly #shared: Shared;
   readonly #method: Method;
   readonly #exchange: Exchange;

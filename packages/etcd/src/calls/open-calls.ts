@@ -1,9 +1,10 @@
 import { openCallsMax } from "@caucus/base";
 import {
+  CallPlaces,
   CallSlots,
-  ClientCounts,
   type Connections,
   type RequestContext,
+  reserveUserOf,
   type Server,
 } from "@caucus/server";
 import type { Exchange } from "./exchange.ts";
@@ -20,7 +21,7 @@ const CROWDED = new Status("unavailable", "caucus: too many calls without a cred
 
 /** Limits the number of calls, and ends each at its deadline. */
 export class OpenCalls {
-  readonly backlog: ClientCounts = new ClientCounts(openCallsMax(CALLS_MAX));
+  readonly backlog: CallPlaces = new CallPlaces(openCallsMax(CALLS_MAX));
   readonly #server: Server;
   readonly #connections: Connections;
   readonly #slots: CallSlots;
@@ -41,7 +42,12 @@ export class OpenCalls {
   /** Returns the limit if there is no slot. */
   take(exchange: Exchange, context: RequestContext): string | undefined {
     const { client, deadlineMs, standing } = context;
-    const call = { client, standing, destroy: (): void => this.#preempt(exchange, client) };
+    const call = {
+      client,
+      connection: reserveUserOf(context),
+      standing,
+      destroy: (): void => this.#preempt(exchange, client),
+    };
     if (!this.#slots.take(call)) return `${this.#slots.max} calls may be open`;
     if (standing !== "stranger" && this.#server.anybody === undefined)
       this.#connections.multiplexes(exchange.socket, standing);

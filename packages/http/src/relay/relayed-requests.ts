@@ -7,12 +7,13 @@ import type { CallStream } from "@caucus/grpc";
 import { CLIENT_FAULT_HEADER } from "@caucus/node";
 import {
   type Applicant,
+  CallPlaces,
   CallSlots,
-  ClientCounts,
   type Connections,
   type Entrance,
   isAgentsOwn,
   RequestContext,
+  reserveUserOf,
   type Server,
 } from "@caucus/server";
 import {
@@ -66,7 +67,7 @@ export class RelayedRequests {
   readonly #entrance: Entrance;
   /** An agent's own calls never wait for those of its clients. */
   readonly #slots: readonly [ofClients: Slots, ofAgents: Slots];
-  readonly #backlog = new ClientCounts(openCallsMax(2 * CALLS_MAX));
+  readonly #backlog = new CallPlaces(openCallsMax(2 * CALLS_MAX));
   #count = 0;
 
   /** Serves the routes that are registered in `app` later. `admitted` is told of each call that gets a place. */
@@ -195,7 +196,12 @@ export class RelayedRequests {
     const { client, connection: socket, isWaiting, route, standing } = context;
     const { connections } = this.#parts;
     const slots = this.#slots[isAgentsOwn(route) ? 1 : 0][isWaiting ? "wait" : "other"];
-    const call = { client, standing, destroy: (): void => preempt(reply) };
+    const call = {
+      client,
+      connection: reserveUserOf(context),
+      standing,
+      destroy: (): void => preempt(reply),
+    };
     if (!slots.take(call)) {
       return `agents may have ${slots.max} ${isWaiting ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
     }

@@ -5,7 +5,7 @@ import { CaucusError } from "@caucus/base";
 import { type Caller, createAgentService } from "@caucus/node";
 import { contextOf } from "../../test/contexts.ts";
 import type { RouteReply } from "../http/exchange.ts";
-import { ClientCounts } from "../limits/call-slots.ts";
+import { CallPlaces } from "../limits/call-places.ts";
 import { Server } from "../server.ts";
 import type { Applicant } from "./admission.ts";
 
@@ -62,15 +62,24 @@ test("H28: a request passes guards, rate, credential and slot, until one refuses
   );
 });
 
-test("H28: only so many calls wait for admission, and one address can't keep out the others, or its agent", async () => {
+test("H28, H262: only so many calls wait for admission, and one address can't keep out the others, or its agent", async () => {
   const server = secured();
-  const backlog = new ClientCounts(8);
-  const calls = [..."aaaaaaaabc"].map((address) => apply(server, { address }, { backlog }));
+  const backlog = new CallPlaces(32);
+  const calls = [..."a".repeat(36), ..."bbbbcd"].map((address) =>
+    apply(server, { address }, { backlog }),
+  );
   calls.push(apply(server, { address: "a", access: "registry:node" }, { backlog }));
   await settle(server);
   assert.deepEqual(
     calls.map(({ steps }) => steps.at(-1)),
-    [...Array(7).fill("served"), "overloaded", "served", "overloaded", "served"],
+    // Each call has its own connection, and so can use the reserve of 8.
+    [
+      ...Array(28 + 7).fill("served"),
+      "overloaded",
+      ...Array(5).fill("served"),
+      "overloaded",
+      "served",
+    ],
   );
   assert.equal(backlog.total, 0);
 });

@@ -4,7 +4,7 @@ import type { Auditor } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
 import { isAgentsOwn, isRated, isThrottled, type RouteKind } from "../context/route.ts";
 import type { RouteReply } from "../http/exchange.ts";
-import type { ClientCounts } from "../limits/call-slots.ts";
+import type { CallPlaces } from "../limits/call-places.ts";
 import type { ProbeLane } from "../limits/probe-lane.ts";
 import type { RateLimiter } from "../limits/rate-limiter.ts";
 import type { Exporter } from "../metrics/exporter.ts";
@@ -17,7 +17,7 @@ import { Traffic } from "./traffic.ts";
 export interface Applicant {
   readonly context: RequestContext;
   /** Counts the calls of its port that wait for admission. HTTP/1 has at most one for each connection. */
-  readonly backlog?: ClientCounts;
+  readonly backlog?: CallPlaces;
   /** The checks that need no credential. Returns false if one of them has responded. */
   screen(): boolean;
   /** Its headers tell the client what it has left of its rate. */
@@ -80,13 +80,13 @@ export class Admission {
     const begin = (): void => this.#begin(applicant);
     if (context.route.kind === "probe" && lane.mayPass(context.connection))
       config.slices.run("watching", begin);
-    else if (backlog?.isFull(context.client) === true) {
+    else if (backlog?.hasRoom(context) === false) {
       const limit = `${backlog.max} calls may wait for their turn, and one address seven eighths of them`;
       refuse(applicant, this.#overloaded(limit));
     } else config.slices.start(context, begin);
     if (context.stage !== "new") return;
     context.stage = "queued";
-    backlog?.add(context.client, 1);
+    backlog?.add(context);
   }
 
   /**
@@ -259,7 +259,7 @@ export class Admission {
   }
 }
 
-function backlogOf({ backlog, context }: Applicant): ClientCounts | undefined {
+function backlogOf({ backlog, context }: Applicant): CallPlaces | undefined {
   return isAgentsOwn(context.route) ? undefined : backlog;
 }
 
@@ -275,6 +275,6 @@ function refuse(applicant: Applicant, thrown: unknown): void {
 
 function decide(applicant: Applicant, stage: "admitted" | "refused"): void {
   const { context } = applicant;
-  if (context.stage === "queued") backlogOf(applicant)?.add(context.client, -1);
+  if (context.stage === "queued") backlogOf(applicant)?.remove(context);
   context.stage = stage;
 }

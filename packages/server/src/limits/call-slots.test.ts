@@ -32,3 +32,20 @@ test("H104: guests fill the free slots, and users take each of them back", () =>
   assert.deepEqual([take(10, "user", "c"), take(10, "user", "d")], [10, 5]);
   assert.deepEqual([slots.open, ended.length], [16, 16]);
 });
+
+test("H262: beside connections that have taken all slots, a further one gets some", () => {
+  const slots = new CallSlots(6_144, new Connections(32).strangers);
+  const open = (count: number, connection: object | undefined): OpenCall[] =>
+    Array.from({ length: count }, (): OpenCall => {
+      return { client: "a", connection, standing: "user", destroy: assert.fail };
+    }).filter((call) => slots.take(call));
+  const streams = open(6_144, undefined);
+  assert.equal(streams.length, 5_376, "streams get nothing of the reserve");
+  const flood = Array.from({ length: 50 }, () => open(1_000, {})).flat();
+  const quiet = open(10, {});
+  assert.equal(quiet.length, 10);
+  const crowd = Array.from({ length: 2_000 }, () => open(1, {})).flat();
+  assert.equal(slots.open, 5_376 + 1_344, "one client has only its share of the reserve");
+  for (const call of [...streams, ...flood, ...quiet, ...crowd]) slots.giveBack(call);
+  assert.equal(slots.open, 0);
+});

@@ -1,39 +1,21 @@
 import type { Standing } from "@caucus/node";
-import { clientShareOf } from "./client-shares.ts";
+import type { RequestContext } from "../context/request-context.ts";
+import { CallPlaces, type CountedCall } from "./call-places.ts";
 import type { Connections } from "./connections.ts";
 
-export interface OpenCall {
-  /** The network of its client. */
-  readonly client: string;
+export interface OpenCall extends CountedCall {
   readonly standing: Standing;
   /** Ends a call without a credential, because another call needs its slot. */
   destroy(): void;
 }
 
-/** Counts calls by client. H36: one client may have only its share of the maximum. */
-export class ClientCounts {
-  readonly max: number;
-  total = 0;
-  readonly #ofClient = new Map<string, number>();
-
-  constructor(max: number) {
-    this.max = max;
-  }
-
-  hasShare(client: string): boolean {
-    return (this.#ofClient.get(client) ?? 0) >= clientShareOf(this.max);
-  }
-
-  isFull(client: string): boolean {
-    return this.total >= this.max || this.hasShare(client);
-  }
-
-  add(client: string, change: number): void {
-    const own = (this.#ofClient.get(client) ?? 0) + change;
-    this.total += change;
-    if (own > 0) this.#ofClient.set(client, own);
-    else this.#ofClient.delete(client);
-  }
+/** H262: the reserve is for calls that end soon, and for renewals. */
+export function reserveUserOf({
+  connection,
+  isLasting,
+  route,
+}: RequestContext): object | undefined {
+  return isLasting && route.kind !== "renewal" ? undefined : connection;
 }
 
 /**
@@ -43,14 +25,14 @@ export class ClientCounts {
 export class CallSlots {
   readonly max: number;
   readonly #strangers: Connections["strangers"];
-  readonly #counts: ClientCounts;
+  readonly #counts: CallPlaces;
   /** By client, oldest first. */
   readonly #guests = new Map<string, Set<OpenCall>>();
 
   constructor(max: number, strangers: Connections["strangers"]) {
     this.max = max;
     this.#strangers = strangers;
-    this.#counts = new ClientCounts(max);
+    this.#counts = new CallPlaces(max);
   }
 
   get open(): number {
@@ -66,13 +48,15 @@ export class CallSlots {
         ? [this.#guests.get(client)]
         : this.#guests.values();
       const [oldest] = guests ?? [];
-      if (oldest === undefined || standing !== "user") return false;
-      this.giveBack(oldest);
-      oldest.destroy();
+      if (standing !== "user") return false;
+      if (oldest !== undefined) {
+        this.giveBack(oldest);
+        oldest.destroy();
+      } else if (!this.#counts.hasRoom(call)) return false;
     }
     if (standing === "guest")
       this.#guests.set(client, (this.#guests.get(client) ?? new Set<OpenCall>()).add(call));
-    this.#counts.add(client, 1);
+    this.#counts.add(call);
     return true;
   }
 
@@ -80,7 +64,7 @@ export class CallSlots {
     const { client, standing } = call;
     const guests = this.#guests.get(client);
     if (standing === "stranger") this.#strangers.leave(call);
-    else if (standing === "user" || guests?.delete(call) === true) this.#counts.add(client, -1);
+    else if (standing === "user" || guests?.delete(call) === true) this.#counts.remove(call);
     if (guests?.size === 0) this.#guests.delete(client);
   }
 }
