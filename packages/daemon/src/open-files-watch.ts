@@ -61,8 +61,9 @@ export class OpenFilesWatch {
     const shares = connectionShares(filesMax, this.#used);
     const places = Math.min(clientsMax, Math.ceil(shares.clients / (etcd === undefined ? 1 : 2)));
     const isLow = places < clientsMax;
-    // The port of etcd adds an eighth for connections whose protocol it does not know yet.
-    etcd?.connections.setMax(isLow ? Math.ceil((8 * places) / 9) : places);
+    // The port of etcd also needs files for connections whose protocol it does not know yet.
+    const ofEtcd = isLow ? Math.ceil((8 * places) / 9) : places;
+    etcd?.connections.setMax(ofEtcd, Math.max(Math.ceil(ofEtcd / 8), shares.clients - 2 * places));
     node?.connections.setStrangersMax(shares.others);
     http.connections.setMax({
       clients: places,

@@ -438,13 +438,20 @@ test("H9: what does not end within the grace is cut", async () => {
   await server.close();
 });
 
-test("H52: a watch without room for its connection gets no error status", async () => {
+test("H52: a watch without room for its connection is told why, without an error status", async () => {
   await withServer({ connectionsMax: 1 }, async ({ address }) => {
     const watching = await fetch(`http://127.0.0.1:${address.port}/api/watch`);
     const get = (path: string): Promise<string> =>
       say(address, [GET_HEALTH.replace("/livez", path)]);
-    const [watch, list] = await Promise.all([get("/api/watch?prefix=a"), get("/api/kv")]);
-    assert.equal(watch, "");
+    const [list, ofPage, ...watches] = await Promise.all([
+      get("/api/kv"),
+      say(address, ["GET /api/watch HTTP/1.1\r\nOrigin: http://page.test\r\n\r\n"]),
+      get("/api/watch?prefix=a"),
+      get("/api/registry/watch"),
+    ]);
+    for (const watch of watches)
+      assert.match(watch, /^HTTP\/1\.1 200 .*retry: 5000\nevent: unavailable\n.*connections_max/s);
+    assert.equal(ofPage, "");
     assert.match(list, /^HTTP\/1\.1 503 /);
     await watching.body?.cancel();
   });

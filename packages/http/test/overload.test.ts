@@ -107,6 +107,28 @@ test("H28: who connects waits for a turn, so that others can connect meanwhile, 
   await server.close();
 });
 
+test("H263: all who have sent their request get an answer, however many connect before their turn", async () => {
+  const turns: (() => void)[] = [];
+  const slices = new TimeSlices({ monotonicMs: () => 0 }, (turn) => turns.push(turn));
+  const server = await createHttpServer({ service: createFakeKvService(), slices });
+  const address = await server.listen("127.0.0.1", 0);
+  server.connections.setMax({ clients: 2, newcomers: 2, limit: "connections_max" });
+  const read = "GET /api/read/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+  const reads: Promise<string>[] = [];
+  while (reads.push(say(address, [read])) < 8)
+    await eventually("it waits", async () => assert.equal(slices.waiting, reads.length));
+  await eventually("all wait", async () => assert.equal(slices.waiting, 8));
+  const running = setInterval(() => {
+    for (const turn of turns.splice(0)) turn();
+  }, 1);
+  const answers = await Promise.all(reads).finally(() => clearInterval(running));
+  assert.deepEqual(
+    answers.map((answer) => answer.slice(9, 12)),
+    ["200", "200", ...Array(6).fill("503")],
+  );
+  await server.close();
+});
+
 test("H28: requests that broke off end in turns, because thousands can break off at once", async () => {
   const time = { nowMs: 0 };
   const turns: (() => void)[] = [];

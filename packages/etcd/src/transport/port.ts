@@ -74,8 +74,7 @@ export class Port {
     return { ...clients, open: clients.open + undecided.open };
   }
 
-  setMax(max: number): void {
-    const newcomers = Math.ceil(max / 8);
+  setMax(max: number, newcomers: number = Number.POSITIVE_INFINITY): void {
     this.#connections.setMax({ clients: max, newcomers, limit: "connections_max" });
   }
 

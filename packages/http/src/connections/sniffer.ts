@@ -4,6 +4,7 @@ import { drainHttp1, Listener, type ListenerParts } from "@caucus/server";
 import { refuseConnection, refusePlaintext } from "../errors/client-error.ts";
 import type { RouteTable } from "../hooks/route-table.ts";
 import type { GrpcConnections } from "../options.ts";
+import { refusalOfWatch } from "../routes/watch/watch.ts";
 
 /**
  * Serves HTTP/1.1 and gRPC on one port. Fastify's own server listens, and enforces its timeouts; only
@@ -28,7 +29,7 @@ export function installSniffer(
     },
     refuse({ firstBytes, socket }, reason) {
       if (reason === undefined) refusePlaintext(socket);
-      else refuseConnection(socket, firstBytes, reason);
+      else refuseConnection(socket, reason, refusalOfWatch(firstBytes, reason));
     },
     http2: grpc && ((socket) => grpc.injectConnection(socket)),
     urgencyOf: (bytes) => routes.urgencyOf(bytes),

@@ -11,7 +11,7 @@ async function refused(t: TestContext): Promise<{ client: Socket; socket: Socket
   await once(server, "listening");
   const client = connect((server.address() as AddressInfo).port, "127.0.0.1");
   const [socket] = (await once(server, "connection")) as [Socket];
-  refuseConnection(socket, Buffer.from("GET / "), "no room");
+  refuseConnection(socket, "no room");
   const [answer] = (await once(client, "data")) as [Buffer];
   assert.match(answer.toString(), /^HTTP\/1\.1 503 .*\r\nConnection: close\r\n.*no room/s);
   return { client, socket };

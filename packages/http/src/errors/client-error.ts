@@ -24,15 +24,14 @@ export function answerClientError(error: Error & { readonly code?: string }, soc
  * client to close the connection. Clients that connect again as soon as they are cut off can then
  * do so only once per second and connection. Accepting them costs more than the request would.
  *
- * H52: a watch gets no answer, because an error status would keep a browser from trying again.
+ * `answer` replaces the 503.
  */
-export function refuseConnection(socket: Socket, firstBytes: Buffer, detail: string): void {
+export function refuseConnection(socket: Socket, detail: string, answer?: string): void {
   // Read whatever else arrives. Closing a socket with unread data would reset the connection, and
   // the client would lose the answer.
   socket.on("error", () => {}).resume();
   socket.once("end", () => socket.end());
-  const isWatch = /^GET \/api\/watch[ ?]/.test(firstBytes.toString("latin1", 0, 16));
-  if (!isWatch) socket.write(textOf(problemOf("overloaded", detail), "Retry-After: 1\r\n"));
+  socket.write(answer ?? textOf(problemOf("overloaded", detail), "Retry-After: 1\r\n"));
   closeLater(socket);
 }
 

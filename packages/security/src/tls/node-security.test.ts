@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect as connectTcp, createServer } from "node:net";
+import { connect as connectTcp, createServer, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { type TestContext, test } from "node:test";
-import { type ConnectionOptions, connect } from "node:tls";
+import { type ConnectionOptions, connect, createSecureContext } from "node:tls";
 import { eventually, portOf } from "@caucus/base/testing";
 import { type Issued, issueInChain as issue } from "../../testing/certificate-chains.ts";
 import { certificateFor } from "../../testing/test-certificates.ts";
@@ -11,7 +11,7 @@ import { authorityBundle, DAY_MS, rootCredentials } from "../certificates/author
 import { createSecret } from "../secrets/secret.ts";
 import { HANDSHAKES_PER_TURN } from "./handshake-turns.ts";
 import { NodeSecurity, type NodeSecurityOptions } from "./node-security.ts";
-import { HANDSHAKE_MS, identityOf } from "./tls-acceptor.ts";
+import { HANDSHAKE_MS, HANDSHAKES_MAX, identityOf } from "./tls-acceptor.ts";
 
 const [SECRET, COMPANY] = [createSecret(), createSecret()];
 const clientCa = await authorityBundle([COMPANY]);
@@ -194,6 +194,29 @@ test("H123: hellos that are completed at the same moment are answered a few in e
     answered = sockets.filter(({ bytesRead, closed }) => bytesRead > 0 || closed).length;
     assert.ok(answered - before <= 2 * HANDSHAKES_PER_TURN, `${answered - before} in one turn`);
   }
+});
+
+test("H123: more clients than may shake hands at once wait, and all get in", async (t) => {
+  const security = await NodeSecurity.create({ ring: [SECRET] });
+  const server = createServer({ pauseOnConnect: true });
+  await once(server.listen(0, host), "listening");
+  t.after(() => server.close());
+  const secureContext = createSecureContext({ ca: security.authorities });
+  const accepted: Socket[] = [];
+  while (accepted.length < HANDSHAKES_MAX + 50) {
+    const client = connect({ host, port: portOf(server), secureContext }).on("error", () => {});
+    const [socket] = (await once(server, "connection")) as [Socket];
+    t.after(() => [client.destroy(), socket.destroy()]);
+    accepted.push(socket);
+  }
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const secure = (socket: Socket): Promise<boolean> =>
+    new Promise((resolve) => {
+      socket.once("close", () => resolve(false));
+      security.accept(socket, () => resolve(true));
+    });
+  const outcomes = await Promise.all(accepted.map(secure));
+  assert.equal(outcomes.filter(Boolean).length, accepted.length);
 });
 
 test("T32: adding a CA closes no connection, and removing one closes those it vouched for", async (t) => {

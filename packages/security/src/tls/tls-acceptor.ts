@@ -17,7 +17,7 @@ import { identify, NOBODY, type TlsIdentity } from "./tls-identity.ts";
 export const HANDSHAKE_MS = 5_000;
 
 /** A further handshake replaces the oldest, so those that never finish keep nobody out. */
-const HANDSHAKES_MAX = 1_024;
+export const HANDSHAKES_MAX = 1_024;
 
 /** `closed`: by the client, or by this node to make room. */
 export type HandshakeFailure = "timeout" | "protocol" | "closed";
@@ -88,6 +88,7 @@ export class TlsAcceptor {
     options: HandshakeOptions = {},
   ): void {
     const { allowHalfOpen } = socket;
+    let timer: NodeJS.Timeout | undefined;
     const end = (outcome: TLSSocket | HandshakeFailure): void => {
       if (!this.#handshakes.delete(socket)) return;
       clearTimeout(timer);
@@ -101,13 +102,16 @@ export class TlsAcceptor {
         secured(outcome);
       }
     };
-    const timer = setTimeout(() => end("timeout"), options.timeoutMs ?? HANDSHAKE_MS);
     // A client that hangs up during the handshake must not keep its place.
     socket.allowHalfOpen = false;
     socket.on("error", () => {}).once("close", () => end("closed"));
     this.#handshakes.set(socket, end);
-    this.#room.enter(socket);
-    this.#turns.enter(socket, () => this.#serverFor(options).emit("connection", socket));
+    // Until its first turn, it waits for this node. So it replaces no other one, and its time does not run.
+    this.#turns.enter(socket, () => {
+      timer = setTimeout(() => end("timeout"), options.timeoutMs ?? HANDSHAKE_MS);
+      this.#room.enter(socket);
+      this.#serverFor(options).emit("connection", socket);
+    });
   }
 
   #serverFor({ prefersHttp2 }: HandshakeOptions): Server {

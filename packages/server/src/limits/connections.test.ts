@@ -43,3 +43,26 @@ test("H36: one client can't hold all connections, however busy they are", () => 
   assert.equal(connect("192.0.2.1"), undefined);
   assert.deepEqual(connections.counts().http, { open: 16, max: 16, evicted: 1, refused: 7 });
 });
+
+test("H263: a newcomer replaces one that was refused, then a silent one, and never one that waits", () => {
+  const connections = new Connections(1, () => 0);
+  connections.setMax({ clients: 1, newcomers: 2, limit: "connections_max" });
+  const cut: string[] = [];
+  const arrive = (name: string): Socket => {
+    const socket = new FakeSocket("192.0.2.1").once("close", () => cut.push(name));
+    connections.arrived(socket as unknown as Socket);
+    return socket as unknown as Socket;
+  };
+  const waiting = arrive("waiting");
+  connections.awaitsTurn(waiting);
+  arrive("silent");
+  connections.refused(arrive("refused"));
+  arrive("fourth");
+  assert.deepEqual([cut, connections.isBehind], [["refused"], false]);
+  arrive("fifth");
+  assert.deepEqual([cut, connections.isBehind], [["refused"], true]);
+  arrive("sixth");
+  assert.deepEqual(cut, ["refused", "silent"]);
+  connections.hasTurn(waiting);
+  assert.deepEqual([connections.admit(waiting, false), connections.isBehind], [undefined, false]);
+});

@@ -55,6 +55,10 @@ export class Connections {
   readonly #fleet: ConnectionRoom<Socket>;
   readonly #agentShares: ClientShares;
   readonly #newcomers: ConnectionRoom<Socket>;
+  /** Newcomers that have sent their first bytes, and wait for this node. No other one replaces them. */
+  readonly #waiting = new Set<Socket>();
+  /** Newcomers that have their answer, oldest first. They are the first to be replaced. */
+  readonly #refused = new Set<Socket>();
   readonly #clients: ConnectionRoom<Socket>;
   readonly #watching: ConnectionRoom<Socket>;
   readonly #health: ConnectionRoom<Socket>;
@@ -141,13 +145,36 @@ export class Connections {
     ];
   }
 
+  /** Whether newcomers exceed their limit because some wait for their turn, which must then come soon. */
+  get isBehind(): boolean {
+    return this.#waiting.size > 0 && this.#newcomers.size > this.#newcomersMax;
+  }
+
   arrived(socket: Socket): void {
+    for (const answered of this.#refused) {
+      if (this.#newcomers.size < this.#newcomersMax) break;
+      this.#forget(answered);
+      answered.destroy();
+    }
     this.#makeRoomForNewcomers();
     this.#newcomers.enter(socket);
-    socket.once("close", () => {
-      this.#newcomers.leave(socket);
-      this.#watching.leave(socket);
-    });
+    socket.once("close", () => this.#forget(socket));
+  }
+
+  /** H263: a newcomer has sent its first bytes. It keeps its place until `hasTurn`. */
+  awaitsTurn(socket: Socket): void {
+    this.#waiting.add(socket);
+    this.#newcomers.begin(socket);
+  }
+
+  hasTurn(socket: Socket): void {
+    this.#waiting.delete(socket);
+    this.#newcomers.end(socket);
+  }
+
+  /** A newcomer has been told why it is not served. */
+  refused(socket: Socket): void {
+    if (this.#newcomers.has(socket)) this.#refused.add(socket);
   }
 
   /** Returns false if all places for health checks are in use. */
@@ -232,12 +259,21 @@ export class Connections {
     return this.#watching.has(socket) ? this.#watching : this.#health;
   }
 
-  /**
-   * Newcomers may also use the places that clients leave free, so that many can connect at once.
-   */
-  #makeRoomForNewcomers(): void {
+  #forget(socket: Socket): void {
+    this.#newcomers.leave(socket);
+    this.#waiting.delete(socket);
+    this.#refused.delete(socket);
+    this.#watching.leave(socket);
+  }
+
+  /** Newcomers may also use the places that clients leave free, so that many can connect at once. */
+  get #newcomersMax(): number {
     const { clients, newcomers } = this.#limits;
-    this.#newcomers.setMax(newcomers + Math.max(0, clients - this.#clients.size));
+    return newcomers + Math.max(0, clients - this.#clients.size);
+  }
+
+  #makeRoomForNewcomers(): void {
+    this.#newcomers.setMax(this.#newcomersMax + this.#waiting.size);
   }
 }
 

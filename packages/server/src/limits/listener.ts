@@ -66,8 +66,10 @@ export class Listener {
   }
 
   accept(socket: Socket): void {
-    this.#parts.slices.connectionCame();
-    this.#receive(socket, this.#parts.security);
+    const { connections, security, slices } = this.#parts;
+    this.#receive(socket, security);
+    // H263: without a rest, those that wait have their turn, and further ones wait in the system's queue.
+    if (!connections.isBehind) slices.connectionCame();
   }
 
   /** `security` is undefined inside of TLS, and on a node without a secret. */
@@ -84,7 +86,13 @@ export class Listener {
     sniff(socket, sniffTimeoutMs, (isHttp2, firstBytes, handOver) => {
       const newcomer = { socket, firstBytes, isHttp2 };
       const urgency = isHttp2 ? undefined : protocols.urgencyOf?.(firstBytes);
+      const refuse = (reason: string | undefined): void => {
+        connections.refused(socket);
+        protocols.refuse(newcomer, reason);
+      };
+      connections.awaitsTurn(socket);
       lane.run(socket, urgency === "probe" ? "watching" : "connecting", () => {
+        connections.hasTurn(socket);
         if (!handOver()) return;
         if (security !== undefined && beginsTls(firstBytes)) {
           const goOn = (secured: Socket): void => {
@@ -95,11 +103,11 @@ export class Listener {
         } else if (isHttp2 && protocols.http2 !== undefined) {
           connections.handedOver(socket);
           protocols.http2(socket);
-        } else if (security?.admitPlain(socket) === false) protocols.refuse(newcomer, undefined);
+        } else if (security?.admitPlain(socket) === false) refuse(undefined);
         else {
           const refusal = connections.admit(socket, urgency !== undefined);
           if (refusal === undefined) this.#serve(newcomer);
-          else protocols.refuse(newcomer, refusal);
+          else refuse(refusal);
         }
       });
     });

@@ -65,6 +65,26 @@ export function answerFailure(
   const isPassing =
     problem.status >= 500 || (problem.status === 429 && !request.headers.authorization);
   if (!isPassing) return sendProblem(reply, problem);
-  const { event } = unavailableText(problem.detail);
-  return reply.code(200).headers(STREAM_HEADERS).send(`retry: ${RETRY_MS}\n${event.toString()}`);
+  return reply.code(200).headers(STREAM_HEADERS).send(streamOfFailure(problem.detail));
+}
+
+/** H52: the whole response to a watch whose connection finds no room. Undefined for any other request. */
+export function refusalOfWatch(firstBytes: Buffer, limit: string): string | undefined {
+  const request = firstBytes.toString("latin1");
+  if (!/^GET \/api(\/registry)?\/watch[ ?]/.test(request)) return undefined;
+  // A page of another origin may not read this response. Its browser would give up, but not after silence.
+  if (/\r\norigin:/i.test(request)) return "";
+  const body = streamOfFailure(`overloaded: ${limit}`);
+  const headers = {
+    ...STREAM_HEADERS,
+    "retry-after": 1,
+    "content-length": Buffer.byteLength(body),
+    connection: "close",
+  };
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
+  return `HTTP/1.1 200 OK\r\n${lines.join("")}\r\n${body}`;
+}
+
+function streamOfFailure(reason: string): string {
+  return `retry: ${RETRY_MS}\n${unavailableText(reason).event.toString()}`;
 }
