@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import type { Readable } from "node:stream";
 import { finished } from "node:stream/promises";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { SlowDownload } from "../slow/downloads.ts";
 import type { Draw } from "../wide/input.ts";
 import {
@@ -21,6 +21,7 @@ export const DOOMED = ["doomed/", 100_000, 100] as const;
 
 const ADDRESSES = 4;
 const SLOW_BYTES_PER_SECOND = 50_000;
+const TLS_CLIENTS_PER_TURN = 100;
 const RETRY_PAUSE_MS = 500;
 const VALUE: Buffer = randomBytes(1_400_000);
 
@@ -75,7 +76,14 @@ export class Mix {
     const run = async (at: number): Promise<void> => {
       while (!this.isOver) await this.once(ask, (first + at) % ways, at);
     };
-    await Promise.all(Array.from({ length: count }, (_, at) => run(at)));
+    const running: Promise<void>[] = [];
+    while (running.length < count) {
+      running.push(run(running.length));
+      // Thousands of TLS clients at once would keep this process silent for longer than a node waits for a handshake.
+      if (this.#ports.member.usesTls && running.length % TLS_CLIENTS_PER_TURN === 0)
+        await nextTurn();
+    }
+    await Promise.all(running);
   }
 
   async once(ask: Ask, way: number = this.below(WAYS.length), at = 0): Promise<void> {

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { MEMORY_MB_MIN } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
@@ -16,6 +15,7 @@ import { peakMegabytes } from "../systems/process-usage.ts";
 import type { GrpcDriver } from "../wide/drivers/grpc-driver.ts";
 import { Draw } from "../wide/input.ts";
 import { DOOMED, LOADS, Mix, STORED } from "./loads.ts";
+import { startSmallRequests } from "./small-requests.ts";
 import { type Stage, withStage } from "./stage.ts";
 
 const OPTIONS = {
@@ -77,12 +77,14 @@ async function measure(stage: Stage, { memoryMb, mixes, seconds, seed }: Plan): 
     const nodes = [member, ...cluster.agents];
     // This resets the peak. The processes stay, with all that their allocators have kept.
     for (const { pid } of nodes) writeFileSync(`/proc/${pid}/clear_refs`, "5");
+    const endSmallRequests = await startSmallRequests(stage.endpoint);
     const mix = new Mix(ports, new Draw(`${seed} ${at}`), await keeper.revision(), seconds);
-    const [longestMs, joinerMb] = await Promise.all([
-      smallRequests(keeper, mix),
+    const [{ errors, longestMs }, joinerMb] = await Promise.all([
+      mix.ended.then(endSmallRequests),
       loads.includes("join") ? join(stage) : 0,
       ...loads.map((load) => LOADS[load]?.(mix)),
     ]);
+    for (const error of errors) mix.failures.set(`small: ${error}`, 1);
     const [memberMb, agentMb] = nodes.map(({ pid }) => peakMegabytes(pid)) as [number, number];
     const isWithin = Math.max(memberMb, joinerMb) <= memoryMb && agentMb <= MEMORY_MB_MIN.agent;
     if (!isWithin || mix.failures.size > 0) process.exitCode = 1;
@@ -104,25 +106,6 @@ async function measure(stage: Stage, { memoryMb, mixes, seconds, seed }: Plan): 
   }
   const peaks = ["member's peak MB", "agent's", "joiner's"];
   printTable(["loads", ...peaks, "answered", "refused", "failed", "longest small ms"], rows);
-}
-
-/** A put, a get and a renewal, again and again. None may be refused. Resolves with the longest time of the three. */
-async function smallRequests(keeper: GrpcDriver, mix: Mix): Promise<number> {
-  const lease = await keeper.grant();
-  let longestMs = 0;
-  for (; !mix.isOver; await sleep(50)) {
-    const beganMs = performance.now();
-    const calls = [
-      keeper.put({ key: "beside", value: "1" }),
-      keeper.get("beside"),
-      keeper.renew(lease),
-    ];
-    await Promise.all(calls).catch(({ message }: Error) =>
-      mix.failures.set(`small: ${message}`, 1),
-    );
-    longestMs = Math.max(longestMs, performance.now() - beganMs);
-  }
-  return longestMs;
 }
 
 /** An empty member catches up, and is removed again. Resolves with its peak. */

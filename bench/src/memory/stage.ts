@@ -5,6 +5,7 @@ import { type NodeProcess, RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { targetOf } from "../load/http-load.ts";
 import { completeReserve } from "../systems/caucus-system.ts";
+import type { Endpoint } from "../wide/drivers/driver.ts";
 import { GrpcDriver } from "../wide/drivers/grpc-driver.ts";
 import type { Ports } from "./loads.ts";
 
@@ -20,6 +21,7 @@ export interface Stage {
   readonly cluster: RegistryCluster;
   readonly member: NodeProcess;
   readonly ports: Ports;
+  readonly endpoint: Endpoint;
   /** A client of the member that prepares the loads. */
   readonly keeper: GrpcDriver;
 }
@@ -45,6 +47,7 @@ export async function withStage(
     etcd: { port: etcdPort, token, usesTls: hasSecret },
     agent: { port: targetOf(agent).port, token, usesTls: false },
   };
-  const keeper = new GrpcDriver({ httpPort: 0, etcdPort, dnsPort: 0, token, ca: token && "" });
-  await body({ cluster, member, ports, keeper }).finally(() => keeper.close());
+  const endpoint = { httpPort: 0, etcdPort, dnsPort: 0, token, ca: token && "" };
+  const keeper = new GrpcDriver(endpoint);
+  await body({ cluster, endpoint, member, ports, keeper }).finally(() => keeper.close());
 }

@@ -5,7 +5,7 @@ import { type ClientHttp2Session, connect as connectHttp2, constants } from "nod
 import { connect, type Socket } from "node:net";
 import { PassThrough, type Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { connect as connectTls } from "node:tls";
+import { connect as connectTls, createSecureContext, type SecureContext } from "node:tls";
 import { message } from "../etcd-client/etcd-calls.ts";
 import { base64, HOST } from "../wide/drivers/driver.ts";
 
@@ -16,6 +16,9 @@ export class Refusal extends Error {}
 const REFUSALS = [4, 8, 14, 429, 503, 504];
 /** Consul's API has only 500 for most errors. */
 const OVERLOADED = /overloaded|too many|within its timeout|at most/;
+
+/** With a context for each connection, a crowd would block this process for longer than a handshake may take. */
+const TLS_CONTEXT: SecureContext = createSecureContext();
 
 function errorOf(status: number, said: string): Error {
   const isRefusal = REFUSALS.includes(status) || (status === 500 && OVERLOADED.test(said));
@@ -36,7 +39,11 @@ export abstract class Client {
 
   constructor({ port, token, usesTls }: Port, localAddress: string, protocol = "http/1.1") {
     const address = { host: HOST, port, localAddress, noDelay: true };
-    const tls = { rejectUnauthorized: false, ALPNProtocols: [protocol] };
+    const tls = {
+      secureContext: TLS_CONTEXT,
+      rejectUnauthorized: false,
+      ALPNProtocols: [protocol],
+    };
     this.socket = usesTls ? connectTls({ ...address, ...tls }) : connect(address);
     this.socket.on("error", () => {});
     this.token = token;
@@ -149,7 +156,9 @@ export class GrpcClient extends Client {
     this.#session.on("goaway", (code: number, _lastId: number, said?: Buffer) => {
       if (code === constants.NGHTTP2_REFUSED_STREAM && said) this.#refusal = new Refusal(`${said}`);
     });
-    this.#session.once("connect", () => this.#session.setLocalWindowSize(WINDOW_BYTES));
+    this.#session.once("connect", () => {
+      if (!this.#session.destroyed) this.#session.setLocalWindowSize(WINDOW_BYTES);
+    });
   }
 
   put = (key: string, value: Buffer): Promise<Readable> =>
