@@ -21,6 +21,7 @@ x-node: &node
   environment:
     CAUCUS_SECRET_FILE: /run/secrets/caucus
     CAUCUS_ETCD_ADDR: "[::]:2379"
+    CAUCUS_LOG_FORMAT: json
 
 # A folder, because a mounted file keeps its old content when an editor replaces it.
 x-secret: &secret

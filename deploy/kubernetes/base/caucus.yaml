@@ -72,6 +72,8 @@ spec:
               value: "[::]:2379"
             - name: CAUCUS_HEALTH_ADDR
               value: "[::]:10100"
+            - name: CAUCUS_LOG_FORMAT
+              value: json
             - name: CAUCUS_SECRET_FILE
               value: /run/secrets/caucus/secret
           ports:

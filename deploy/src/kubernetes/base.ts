@@ -65,6 +65,7 @@ const CONTAINER: Container = {
     { name: "CAUCUS_HTTP_HOSTS", value: SERVICE_NAMES.join() },
     { name: "CAUCUS_ETCD_ADDR", value: `[::]:${ETCD_PORT}` },
     { name: "CAUCUS_HEALTH_ADDR", value: `[::]:${HEALTH_PORT}` },
+    { name: "CAUCUS_LOG_FORMAT", value: "json" },
     { name: "CAUCUS_SECRET_FILE", value: "/run/secrets/caucus/secret" },
   ],
   ports: [

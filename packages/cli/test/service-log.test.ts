@@ -29,3 +29,27 @@ test("each line for the journal begins with its priority", needs("Linux", "/proc
   const lines = await linesOf(t, "$(stat -Lc %d:%i /proc/$$/fd/1)");
   for (const line of lines) assert.match(line, /^(<6>\{"level":30|<4>\{"level":40),.*\}$/);
 });
+
+test(
+  "a node that fails gives its reason as a line of the log",
+  needs("Linux", "/proc"),
+  async () => {
+    const node = [process.execPath, CAUCUS_BIN, "node", "--id=1", "--memory-mb=400"];
+    const reasonOf = async (setting: string): Promise<string> => {
+      await using failed = startProgram("sh", [
+        "-c",
+        `export ${setting}; exec "$@"`,
+        "sh",
+        ...node,
+      ]);
+      await failed.ended;
+      assert.equal(failed.child.exitCode, 2);
+      return failed.printed().replace(/"time":"[^"]+",/, "");
+    };
+    const reason = "--memory-mb must be at least 512 for a member, not 400";
+    const line = `{"level":50,"exitCode":2,"msg":"${reason}"}\n`;
+    assert.equal(await reasonOf("JOURNAL_STREAM=$(stat -Lc %d:%i /proc/$$/fd/2)"), `<3>${line}`);
+    assert.equal(await reasonOf("CAUCUS_LOG_FORMAT=json"), line);
+    assert.equal(await reasonOf("JOURNAL_STREAM=8:1"), `caucus: ${reason}\n`);
+  },
+);

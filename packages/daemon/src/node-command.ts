@@ -1,17 +1,28 @@
 /** `caucus node`: runs one node until a signal, the end of its parent process, or a failure. */
 
 import { resolve } from "node:path";
-import { assert, formatAddress, type Logger, MEMORY, parseAddress, setMemory } from "@caucus/base";
+import {
+  assert,
+  formatAddress,
+  type Logger,
+  MEMORY,
+  parseAddress,
+  setMemory,
+  withoutSecrets,
+} from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
   EXIT_CODES,
   type ExitName,
+  exitNameOf,
 } from "@caucus/cli-base";
 import {
   type ConsoleLogger,
   createConsoleLogger,
+  isJournal,
   openLogFile,
   switchOnSignal,
   wantsColour,
@@ -69,17 +80,19 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
     groups: NODE_GROUPS,
     check: checkNodeOptions,
     async run(given, context, _positionals, sources) {
-      refuseTwoDirectories(given, sources);
-      const { scaled, sizes, warning } = planMemory(given, sources);
-      const flags = { ...given, ...scaled };
-      setMemory(sizes);
       const ended = new AbortController();
       try {
+        refuseTwoDirectories(given, sources);
+        const { scaled, sizes, warning } = planMemory(given, sources);
+        const flags = { ...given, ...scaled };
+        setMemory(sizes);
         limitYoungGeneration(context.environment["NODE_OPTIONS"], ended.signal);
         const starters = { startMember, startAgent, hasBanner: isOfRaftCluster(sources) };
         const logger = loggerOf(flags, context, ended.signal);
         if (warning !== undefined) logger.warn(warning);
         return await runNode(await withAnyAddress(flags), context, starters, logger, ended.signal);
+      } catch (thrown) {
+        return reportEnd(thrown, given, context);
       } finally {
         ended.abort();
       }
@@ -182,6 +195,21 @@ function loggerOf(
     sink,
     journalStream: environment["JOURNAL_STREAM"],
   });
+}
+
+/** Where standard error is read as part of a JSON log, the reason is a line of it. Elsewhere, this throws. */
+function reportEnd(
+  thrown: unknown,
+  { logFormat }: NodeFlags,
+  { environment, stderr }: CommandContext,
+): ExitName {
+  const output = { sink: stderr, journalStream: environment["JOURNAL_STREAM"] };
+  if (logFormat !== "json" && !(logFormat === "auto" && isJournal(output))) throw thrown;
+  const exit = exitNameOf(thrown);
+  const reason = withDenial(thrown instanceof Error ? thrown.message : String(thrown), thrown);
+  const logger = createConsoleLogger({ ...output, level: "error", format: "json", colour: false });
+  logger.error(withoutSecrets(reason), { exitCode: EXIT_CODES[exit].code });
+  return exit;
 }
 
 function planOf(

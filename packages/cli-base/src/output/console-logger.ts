@@ -21,7 +21,7 @@ import { ExitError, systemCode } from "../command/exit-codes.ts";
 export interface TextSink {
   /** True for a terminal. */
   readonly isTTY?: boolean;
-  readonly fd?: number;
+  readonly fd?: number | undefined;
   write(text: string): unknown;
 }
 
@@ -79,7 +79,10 @@ export function createConsoleLogger(options: ConsoleLoggerOptions): ConsoleLogge
 }
 
 /** A process inherits the variable even if its output goes elsewhere. */
-function isJournal({ journalStream, sink }: ConsoleLoggerOptions): boolean {
+export function isJournal({
+  journalStream,
+  sink,
+}: Pick<ConsoleLoggerOptions, "journalStream" | "sink">): boolean {
   if (journalStream === undefined || sink.fd === undefined) return false;
   const { dev, ino } = fstatSync(sink.fd, { bigint: true });
   return journalStream === `${dev}:${ino}`;

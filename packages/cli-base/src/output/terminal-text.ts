@@ -18,7 +18,7 @@ function keepingOwn(text: string): string {
  * {@link terminalText} or `printable` first. JSON keeps its meaning.
  */
 export function guardedErrors(sink: TextSink): TextSink {
-  return { isTTY: sink.isTTY === true, write: (text) => sink.write(keepingOwn(text)) };
+  return { isTTY: sink.isTTY === true, fd: sink.fd, write: (text) => sink.write(keepingOwn(text)) };
 }
 
 /** The same for standard output, if that is a terminal. A pipe or file gets every byte as it is. */
