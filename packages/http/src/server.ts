@@ -69,7 +69,7 @@ import { registerMetricsRoutes } from "./routes/operations/metrics.ts";
 import { registerServiceRoutes } from "./routes/services/services.ts";
 import { registerSocketRoute } from "./routes/socket/socket.ts";
 import { registerTransactionRoutes } from "./routes/txn/transactions.ts";
-import { registerWatchRoutes } from "./routes/watch/watch.ts";
+import { refusalOfWatch, registerWatchRoutes } from "./routes/watch/watch.ts";
 import { compileSchemasOnDemand, NO_COMPILERS } from "./schemas/schema-compilers.ts";
 import type { SchemaTypes } from "./schemas/schema-types.ts";
 import { UpgradableRequest } from "./websockets/upgradable-request.ts";
@@ -153,7 +153,7 @@ export async function createHttpServer(
   allowHalfClose(app.server);
   keepIdleTimers(app.server);
   const door = { access: config.access, connections, lane, security, slices, sniffTimeoutMs };
-  const serve = installSniffer(app.server, door, grpc, routes);
+  const serve = installSniffer(app.server, door, grpc, routes, refusalOfWatch);
   return {
     async listen(host, port) {
       if (config.healthAddress !== undefined) await health.listen(config.healthAddress, serve);

@@ -16,7 +16,7 @@ export { openBackup } from "./http/bodies/send-backup.ts";
 export { parseInTurns, withoutReading } from "./limits/bulk-reading.ts";
 export { type Access, Call } from "./limits/call.ts";
 export { CallPlaces } from "./limits/call-places.ts";
-export { CallSlots, reserveUserOf } from "./limits/call-slots.ts";
+export { CallSlots } from "./limits/call-slots.ts";
 export { drainHttp1, drainOf } from "./limits/certificate-drain.ts";
 export {
   ADDRESS_PREFIX,

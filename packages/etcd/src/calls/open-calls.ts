@@ -4,7 +4,6 @@ import {
   CallSlots,
   type Connections,
   type RequestContext,
-  reserveUserOf,
   type Server,
 } from "@caucus/server";
 import type { Exchange } from "./exchange.ts";
@@ -44,7 +43,7 @@ export class OpenCalls {
     const { client, deadlineMs, standing } = context;
     const call = {
       client,
-      connection: reserveUserOf(context),
+      connection: context.reserveUser,
       standing,
       destroy: (): void => this.#preempt(exchange, client),
     };

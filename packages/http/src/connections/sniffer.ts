@@ -4,7 +4,6 @@ import { drainHttp1, Listener, type ListenerParts } from "@caucus/server";
 import { refuseConnection, refusePlaintext } from "../errors/client-error.ts";
 import type { RouteTable } from "../hooks/route-table.ts";
 import type { GrpcConnections } from "../options.ts";
-import { refusalOfWatch } from "../routes/watch/watch.ts";
 
 /**
  * Serves HTTP/1.1 and gRPC on one port. Fastify's own server listens, and enforces its timeouts; only
@@ -16,6 +15,8 @@ export function installSniffer(
   parts: ListenerParts,
   grpc: GrpcConnections | undefined,
   routes: Pick<RouteTable, "urgencyOf">,
+  /** The response to a request that must not get a 503 when the port is full. */
+  refusalOf: (firstBytes: Buffer, limit: string) => string | undefined,
 ): (socket: Socket) => void {
   drainHttp1(server);
   const listeners = server.listeners("connection");
@@ -29,7 +30,7 @@ export function installSniffer(
     },
     refuse({ firstBytes, socket }, reason) {
       if (reason === undefined) refusePlaintext(socket);
-      else refuseConnection(socket, reason, refusalOfWatch(firstBytes, reason));
+      else refuseConnection(socket, reason, refusalOf(firstBytes, reason));
     },
     http2: grpc && ((socket) => grpc.injectConnection(socket)),
     urgencyOf: (bytes) => routes.urgencyOf(bytes),

@@ -13,7 +13,6 @@ import {
   type Entrance,
   isAgentsOwn,
   RequestContext,
-  reserveUserOf,
   type Server,
 } from "@caucus/server";
 import {
@@ -198,7 +197,7 @@ export class RelayedRequests {
     const slots = this.#slots[isAgentsOwn(route) ? 1 : 0][isWaiting ? "wait" : "other"];
     const call = {
       client,
-      connection: reserveUserOf(context),
+      connection: context.reserveUser,
       standing,
       destroy: (): void => preempt(reply),
     };

@@ -122,6 +122,11 @@ export class RequestContext implements NodeRequest {
     return this.#onClose !== undefined && this.transport.request.isOpen;
   }
 
+  /** H262: the connection as which it may use the reserve of call slots, unless it would stay there. */
+  get reserveUser(): Socket | undefined {
+    return this.isLasting && this.route.kind !== "renewal" ? undefined : this.connection;
+  }
+
   /** Its user once that is proved, and else its address. All anonymous clients would be one user. */
   get callerName(): string {
     const { client, connection } = this;

@@ -1,5 +1,4 @@
 import type { Standing } from "@caucus/node";
-import type { RequestContext } from "../context/request-context.ts";
 import { CallPlaces, type CountedCall } from "./call-places.ts";
 import type { Connections } from "./connections.ts";
 
@@ -7,15 +6,6 @@ export interface OpenCall extends CountedCall {
   readonly standing: Standing;
   /** Ends a call without a credential, because another call needs its slot. */
   destroy(): void;
-}
-
-/** H262: the reserve is for calls that end soon, and for renewals. */
-export function reserveUserOf({
-  connection,
-  isLasting,
-  route,
-}: RequestContext): object | undefined {
-  return isLasting && route.kind !== "renewal" ? undefined : connection;
 }
 
 /**
