@@ -228,7 +228,7 @@ async function fitsPhone() {
   await ui.hasInSight(".value");
   for (let at = 0; at < 25; at++) await client.write(`sized/${at}/k`, "v");
   await ui.go("load?prefix=sized/");
-  await ui.shows(/Only the 20 largest.*In all, 25 keys/s);
+  await ui.shows(/Caller.*Only the 20 largest.*In all, 25 keys/s);
   assert.deepEqual(
     await ui.page.evaluate(
       '[...document.querySelectorAll(".scrolls")].map((each) => each.scrollWidth - each.clientWidth)',

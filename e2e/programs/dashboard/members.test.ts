@@ -11,8 +11,10 @@ let browser: Browser;
 let cluster: RegistryCluster;
 let client: Client;
 
-const open = (view: string, { apiAddress } = cluster.members.node(1)) =>
-  visit(browser, `http://${apiAddress}/ui/#/${view}`);
+const open = (view: string, outsider?: NodeProcess) =>
+  visit(browser, `http://${(outsider ?? cluster.members.node(1)).apiAddress}/ui/#/${view}`, {
+    failsAtOnce: outsider !== undefined,
+  });
 const rowOf = (id: number) => `tr:has(th:text-is("${id}"))`;
 
 async function start(
@@ -41,7 +43,6 @@ async function addsWaitingNode() {
   const node = await start(3, "--seed");
   {
     await using own = await open("cluster", node);
-    own.expectFailedRequests();
     await own.shows(/^No cluster yet/, ".verdict");
     assert.equal(await own.page.locator(".findings li").count(), 0);
   }
@@ -53,13 +54,10 @@ async function addsWaitingNode() {
     ["Promote", "voter"],
     ["Demote", "learner"],
   ] as const) {
-    await eventually(
-      "node 3 responds",
-      async () => !/silent/.test(await ui.page.locator("main").innerText()),
-    );
     await ui.click("button", `${label}…`, rowOf(3));
     await ui.click("button", label);
     await ui.shows(new RegExp(`^3\\s+${role}\\s`), rowOf(3));
+    await cluster.members.ready();
   }
   await ui.isAccessible();
 }
@@ -98,14 +96,13 @@ async function sendsOnce() {
   await ui.click("button", "Dismiss");
   await removeAndLeave(2);
   await ui.shows(/can't be withdrawn/, ".late");
-  await ui.isAccessible();
   await held[1]?.continue();
   await ui.shows(/Remove node 3\?\s+This was done/, ".late");
+  await ui.isAccessible();
 }
 
 async function showsRemoved() {
   await using own = await open("operations", cluster.members.node(3));
-  own.expectFailedRequests();
   await own.shows(/This node was removed.*node 1/s);
   assert.equal(await own.page.locator("main button").count(), 0);
   await using ui = await open("cluster");

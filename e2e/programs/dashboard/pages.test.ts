@@ -210,6 +210,7 @@ async function showsServices() {
   );
   assert.equal(await ui.page.locator("main img").count(), 0);
   await ui.click("link", /^w1 edge/);
+  await ui.shows(/Instance w1/);
   await ui.click("button", "Begin maintenance…");
   await ui.shows(/no instance that gets traffic/, "dialog");
   await ui.page.getByLabel("Reason").fill("new disk");
@@ -417,6 +418,7 @@ async function operates() {
     "dialog",
   );
   await ui.isAccessible();
+  ui.expectFailedRequests();
   await ui.click("button", "Make leader");
   await ui.shows(/leader/, `tbody tr:nth-child(${next}) .badge`);
   assert.equal((await cluster.members.leader()).label, next);
@@ -443,6 +445,7 @@ async function outlastsLeader() {
   other.expectFailedRequests();
   await leader.kill();
   await ui.shows(/This node does not respond. What you see is old.*Healthy/s, "main.old");
+  await cluster.members.leader();
   await other.click("link", /^node \d$/, ".lost");
   await other.shows(
     new RegExp(
@@ -469,8 +472,9 @@ async function changesMembers() {
   await ui.click("button", "Remove…", "tbody tr:nth-child(4)");
   await ui.click("button", "Remove");
   await eventually("it is gone", async () => (await ui.page.locator("tbody tr").count()) === 3);
-  await using removed = await open("", node);
-  removed.expectFailedRequests();
+  await using removed = await visit(browser, `http://${node.apiAddress}/ui/`, {
+    failsAtOnce: true,
+  });
   await removed.shows(/This node was removed/);
   await ui.click("link", "Cluster");
   await ui.shows(

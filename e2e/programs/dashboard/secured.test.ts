@@ -29,7 +29,8 @@ async function asRoot(path: string, json: object) {
 const tokenOf = (name: string, role: string) => asRoot("auth/tokens", { name, roles: [role] });
 
 async function signIn(token: string, view: string, origin = `https://${member().apiAddress}`) {
-  const ui = await visit(browser, `${origin}/ui/#/${view}`);
+  const failsAtOnce = cluster.members.running.length === 1;
+  const ui = await visit(browser, `${origin}/ui/#/${view}`, { failsAtOnce });
   await ui.enter(TOKEN, token);
   return ui;
 }
@@ -166,16 +167,14 @@ async function signsInWithoutQuorum() {
   ];
   await using healthy = await signIn(operator.token, "load");
   await healthy.shows(/Caller.*may not read any prefix/s);
-  await Promise.all([2, 3].map((label) => cluster.members.node(label).kill()));
   healthy.expectFailedRequests();
+  await Promise.all([2, 3].map((label) => cluster.members.node(label).kill()));
   const seesWhy = async (origin: string) => {
     await using ui = await signIn(operator.token, "", origin);
-    ui.expectFailedRequests();
     await ui.shows(/No quorum.*Silent: 2, 3/s);
   };
   const staysOut = async () => {
     await using ui = await signIn(narrow, "");
-    ui.expectFailedRequests();
     await ui.shows(/While the cluster has no leader, sign in/);
   };
   await Promise.all([seesWhy(`https://${member().apiAddress}`), staysOut()]);

@@ -19,6 +19,13 @@ export async function launchBrowser(home?: string): Promise<Browser> {
 
 export const PHONE: BrowserContextOptions = { viewport: { width: 380, height: 700 } };
 
+const FAILED_REQUEST = /^(Failed to load resource|WebSocket connection to)/;
+
+export interface VisitOptions extends BrowserContextOptions {
+  /** Like `expectFailedRequests`, for a page whose first requests may fail before it has loaded. */
+  readonly failsAtOnce?: boolean;
+}
+
 export interface Visit extends AsyncDisposable {
   readonly page: Page;
   /** What the console has shown as errors, and uncaught ones. The visit fails unless it ends empty. */
@@ -27,6 +34,7 @@ export interface Visit extends AsyncDisposable {
   expectFailedRequests(): void;
   /** Resolves once the text of the element matches. */
   shows(pattern: RegExp, selector?: string): Promise<unknown>;
+  /** For a name that ends in "…", resolves once the dialog has read what it needs, and is open. */
   click(role: "button" | "link", name: string | RegExp, within?: string): Promise<void>;
   /** Types into the field with this label, and presses Enter. */
   enter(label: string | RegExp, text: string): Promise<void>;
@@ -43,7 +51,7 @@ export interface Visit extends AsyncDisposable {
 export async function visit(
   browser: Browser,
   url: string,
-  options: BrowserContextOptions = {},
+  { failsAtOnce = false, ...options }: VisitOptions = {},
 ): Promise<Visit> {
   const context = await browser.newContext({
     ignoreHTTPSErrors: true,
@@ -53,10 +61,9 @@ export async function visit(
   const page = await context.newPage();
   const errors: string[] = [];
   page.on("pageerror", (error) => errors.push(String(error)));
-  let mayFail = false;
+  let mayFail = failsAtOnce;
   page.on("console", (message) => {
-    if (message.type() !== "error" || (mayFail && /^Failed to load resource/.test(message.text())))
-      return;
+    if (message.type() !== "error" || (mayFail && FAILED_REQUEST.test(message.text()))) return;
     errors.push(`${message.text()} ${message.location().url}`);
   });
   await page.goto(url);
@@ -70,8 +77,10 @@ export async function visit(
       eventually(`${selector} shows ${pattern}`, async () =>
         assert.match(await page.locator(selector).first().innerText(), pattern),
       ),
-    click: (role, name, within = "body") =>
-      page.locator(within).getByRole(role, { name, exact: true }).first().click(),
+    async click(role, name, within = "body") {
+      await page.locator(within).getByRole(role, { name, exact: true }).first().click();
+      if (`${name}`.endsWith("…")) await page.locator("dialog").waitFor();
+    },
     async enter(label, text) {
       await page.getByLabel(label).fill(text);
       await page.keyboard.press("Enter");
