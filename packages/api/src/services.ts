@@ -87,6 +87,7 @@ export const listServicesSchema = {
     search: text(
       "Only services with this text in the name, or in the id, node, ADDRESS:PORT or a tag of an instance. Case does not matter.",
     ),
+    hidden: { ...hidden, description: "Also list the services whose instances are all hidden." },
     after: text("Only names after this one."),
     limit,
     consistency,

@@ -48,7 +48,7 @@ export const CALL_RULES: AllRules = {
     balancer: ["read", _, options("tags", "onChange", "onInterrupted")],
   },
   services: {
-    list: ["read", options("prefix", "search", "consistency")],
+    list: ["read", options("prefix", "search", "hidden", "consistency")],
     show: ["read", _, options("available", "hidden", "tags", "consistency")],
     register: ["write", _, options(...INSTANCE, "node")],
     deregister: ["write", _, options("reason")],

@@ -40,8 +40,13 @@ type Reads<Fields = object> = With<Fields> & Pick<DiscoverOptions, "consistency"
 
 /** Lists are whole: each of their pages gets the timeout. */
 export interface ServiceCalls {
-  /** `search` finds a text in the name, or in the id, node, address or a tag of an instance. */
-  list(options?: Reads<{ prefix: string; search: string }>): Promise<readonly ServiceSummary[]>;
+  /**
+   * `search` finds a text in the name, or in the id, node, address or a tag of an instance. `hidden` adds
+   * the services whose instances are all hidden.
+   */
+  list(
+    options?: Reads<{ prefix: string; search: string; hidden: boolean }>,
+  ): Promise<readonly ServiceSummary[]>;
   /**
    * Its instances with their checks, also those that are critical unless `available` is true. `hidden`
    * gives instead those whose nodes have been down for long.
@@ -108,9 +113,9 @@ export function servicesOf(loop: RequestLoop): ServiceCalls {
   }
   const byName = ({ name }: { readonly name: string }): string => name;
   return {
-    list: ({ consistency, prefix, search, ...call } = {}) =>
+    list: ({ consistency, hidden, prefix, search, ...call } = {}) =>
       all(
-        ["/api/services", readServicePage, { consistency, prefix, search }],
+        ["/api/services", readServicePage, { consistency, hidden, prefix, search }],
         (page) => page.services,
         byName,
         call,

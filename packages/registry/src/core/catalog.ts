@@ -37,6 +37,7 @@ export class Catalog {
   readonly #staged = new Map<string, RegistryRow>();
   readonly #views = new Map<string, ServiceView>();
   #names: readonly string[] | undefined;
+  #allNames: readonly string[] | undefined;
   #nodes: readonly RegistryNode[] | undefined;
 
   get isLoaded(): boolean {
@@ -94,10 +95,14 @@ export class Catalog {
 
   /** Of all services with entries, in lower case and in order. */
   serviceNames(): readonly string[] {
-    this.#names ??= [...this.#tables.serviceNames()]
-      .filter((name) => this.#hasEntry(name))
-      .sort(compareTexts);
+    this.#names ??= this.allServiceNames().filter((name) => this.#hasEntry(name));
     return this.#names;
+  }
+
+  /** Also of those whose instances are all hidden. One of these may stay a while after it has left. */
+  allServiceNames(): readonly string[] {
+    this.#allNames ??= [...this.#tables.serviceNames()].sort(compareTexts);
+    return this.#allNames;
   }
 
   node(name: string): RegistryNode | undefined {
@@ -140,7 +145,7 @@ export class Catalog {
 
   #reload(tables: CatalogTables, head: RegistryHead): CatalogChange {
     [this.#tables, this.#loading, this.#head, this.#isLoaded] = [tables, undefined, head, true];
-    [this.#names, this.#nodes] = [undefined, undefined];
+    [this.#names, this.#allNames, this.#nodes] = [undefined, undefined, undefined];
     this.#views.clear();
     return RELOAD;
   }
@@ -157,7 +162,8 @@ export class Catalog {
       this.#tables.put(row);
     }
     for (const name of services) this.#views.delete(name);
-    if (head.servicesIndex !== this.#head.servicesIndex) this.#names = undefined;
+    if (head.servicesIndex !== this.#head.servicesIndex)
+      [this.#names, this.#allNames] = [undefined, undefined];
     this.#tables.forgetNames(head.floorIndex);
     this.#head = head;
     return { isReload: false, rows, services };

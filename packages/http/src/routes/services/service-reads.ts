@@ -52,12 +52,16 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
       const head = { index: catalog.head.healthIndex, cut_off: registry.isCutOff };
       const isReached = (name: string): boolean =>
         compareTexts(name, after) > 0 && compareTexts(name, prefix) >= 0;
+      const hasHidden = query.hidden === "true";
+      const names = hasHidden ? catalog.allServiceNames() : catalog.serviceNames();
       function* steps(): Steps {
-        for (const name of from(catalog.serviceNames(), isReached)) {
+        for (const name of from(names, isReached)) {
           if (!name.startsWith(prefix)) return;
           const view = reading.sees(name) ? reading.view(name) : undefined;
           const isListed =
-            view !== undefined && view.entries.length > 0 && (yield* has(view, search));
+            view !== undefined &&
+            (view.entries.length > 0 || (hasHidden && view.hidden.length > 0)) &&
+            (yield* has(view, search));
           yield isListed ? JSON.stringify(serviceBody(view)) : undefined;
         }
       }
