@@ -158,6 +158,70 @@ async function knowsOwnWrite() {
   await ui.shows(/Version\s+2/, ".facts");
 }
 
+async function followsLeftSave() {
+  await client.write("late", "old");
+  await using ui = await open("keys?key=late&view=edit");
+  // So that the held request does not time out.
+  await ui.holdUpdates();
+  const saveAndLeave = async (button: string) => {
+    const held = await ui.holdRequest(/api\/txn/);
+    await ui.click("button", button);
+    await ui.click("link", "Nodes");
+    await ui.shows(/late \(being saved\)/);
+    return await held();
+  };
+  await field(ui).fill("mine");
+  await client.write("late", "theirs");
+  await (await saveAndLeave("Save")).continue();
+  await ui.click("link", "late (Save has failed)");
+  await ui.shows(/theirs\s+Yours\s+mine/, ".conflict");
+  const request = await saveAndLeave("Replace it with mine");
+  await ui.page.goBack();
+  await ui.page.locator("textarea[readonly]").waitFor();
+  await request.continue();
+  await ui.shows(/Version\s+3/, ".facts");
+  assert.doesNotMatch(await ui.page.locator("main").innerText(), /unsaved/i);
+}
+
+async function discardsAfterBack() {
+  await using ui = await open("keys?key=unwanted");
+  await ui.click("link", "Create");
+  await field(ui).fill("typed");
+  await ui.click("button", "Discard…");
+  await ui.page.goBack();
+  await field(ui).waitFor({ state: "detached" });
+  await ui.page.goForward();
+  await ui.shows(/This is your unsaved text/);
+  await ui.click("button", "Discard");
+  await ui.shows(/This key does not exist/);
+}
+
+async function reachesDraftAlone() {
+  await using ui = await open("keys?key=alone&view=edit");
+  await field(ui).fill("typed");
+  await ui.click("link", "Nodes");
+  await ui.shows(/node-1/);
+  ui.expectFailedRequests();
+  await ui.page.context().setOffline(true);
+  await ui.page.goBack();
+  assert.equal(await field(ui).inputValue(), "typed");
+  assert.doesNotMatch(await ui.page.locator(".editor").innerText(), /has changed/);
+}
+
+async function dropsLeftQuestion() {
+  await client.write("left/k", "");
+  await using ui = await open("keys?prefix=left/");
+  await ui.shows(/1 entry/);
+  const held = await ui.holdRequest(/count/);
+  const button = ui.page.getByRole("button", { name: "Delete all…" });
+  await button.click();
+  const request = await held();
+  await ui.go("keys?prefix=other/");
+  await request.continue();
+  await button.and(ui.page.locator("[aria-busy=false]")).waitFor();
+  assert.equal(await ui.page.locator("dialog").count(), 0);
+}
+
 async function followsScrolledTree() {
   for (const [prefix, count] of [
     ["few/", 200],
@@ -257,6 +321,10 @@ describe("the keys in the dashboard", NEEDS_CHROMIUM, () => {
   it("plans a dialog from the key as it is, though the page is behind", plansFromNow);
   it("shows a conflict with the text as it is now, and blames nobody", explainsConflicts);
   it("takes a write whose answer was lost for its own", knowsOwnWrite);
+  it("shows on every page what becomes of a Save whose editor was left", followsLeftSave);
+  it("discards a text whose editor was left and opened again meanwhile", discardsAfterBack);
+  it("shows unsaved text while its key can't be read", reachesDraftAlone);
+  it("asks no question about a view that was left", dropsLeftQuestion);
   it("keeps the tree current wherever it is scrolled", followsScrolledTree);
   it("shows versions that are too large to compare", showsLargeVersions);
   it("names the key in the error about its length", namesLimits);

@@ -460,6 +460,19 @@ async function outlastsLeader() {
   await ui.shows(/^(?!.*does not (answer|respond)).*Healthy/s, "main:not(.old)");
 }
 
+async function leadsFromAgent() {
+  const doomed = await cluster.addAgent("doomed");
+  const own = createClient({ endpoints: [`http://${doomed.apiAddress}`] });
+  await eventually("it knows a member", async () =>
+    (await own.members()).some(({ rpcAddress, state }) => rpcAddress && state === "live"),
+  );
+  await using ui = await visit(browser, `http://${doomed.apiAddress}/ui/`, { failsAtOnce: true });
+  await ui.shows(/^agent/, ".who");
+  await doomed.kill();
+  await ui.click("link", /^node \d$/, ".lost");
+  await ui.shows(/^node \d/, ".who");
+}
+
 async function changesMembers() {
   const node = await cluster.members.add({ label: 4, flags: [] });
   await node.start();
@@ -491,6 +504,7 @@ async function losesQuorum() {
   await Promise.all(others.filter(({ isRunning }) => isRunning).map((node) => node.kill()));
   await ui.click("link", "Cluster");
   await ui.shows(/No quorum/);
+  await ui.shows(/changes fail.$/, ".lost");
   await ui.page.goBack();
   await ui.shows(/may be old.*behind/s);
 }
@@ -574,6 +588,7 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
   it("shows a session of Consul with its keys, and destroys it", destroysSession);
   it("hands over leadership and downloads a backup, after saying what that means", operates);
   it("says when its leader is killed, leads to another member, and recovers", outlastsLeader);
+  it("leads to a member when its agent is killed", leadsFromAgent);
   it("promotes and removes a member", changesMembers);
   it("shows a key from its own copy when the quorum is gone", losesQuorum);
 });

@@ -88,6 +88,31 @@ async function keepsDraftOverRevocation() {
   await ui.shows(/^an hour of work$/, ".value");
 }
 
+async function keepsDraftWithoutRight() {
+  const token = await cluster.token("fading", "read,write=*");
+  await using ui = await signIn(token, "keys?key=fading&view=edit");
+  await ui.page.locator("textarea").fill("typed");
+  await ui.click("link", "Nodes");
+  await ui.shows(/Choose a node/);
+  await cluster.caucus("auth", "role", "set", "fading", "read=*");
+  await ui.page.goBack();
+  assert.equal(await ui.page.locator("textarea").inputValue(), "typed");
+  ui.expectFailedRequests();
+  await ui.click("button", "Save");
+  await ui.shows(/may not write/, ".editor");
+}
+
+async function offersWhatItCannotJudge() {
+  await using ui = await visit(browser, `https://${member().apiAddress}/ui/`);
+  await ui.page.route(/whoami/, async (route) => {
+    const response = await route.fetch();
+    await route.fulfill({ response, json: { ...(await response.json()), rights: undefined } });
+  });
+  await ui.enter(TOKEN, (await tokenOf("unjudged", "admin")).token);
+  await ui.shows(/^Cluster.*Operations/s, ".tabs");
+  await ui.page.unrouteAll({ behavior: "ignoreErrors" });
+}
+
 async function worksAtAgent() {
   await using ui = await signIn(
     (await tokenOf("at-agent", "admin")).token,
@@ -95,6 +120,9 @@ async function worksAtAgent() {
     `http://${agent.apiAddress}`,
   );
   await followsKey(ui, "agent");
+  await ui.click("link", "Cluster");
+  const link = ui.page.getByRole("link", { name: member().apiAddress });
+  assert.equal(await link.getAttribute("href"), `https://${member().apiAddress}/ui/#/cluster`);
   for (const [page, says] of [
     ["Cluster", /Healthy.*edge/s],
     ["Nodes", /edge\s+up/],
@@ -172,10 +200,12 @@ async function signsInWithoutQuorum() {
   const seesWhy = async (origin: string) => {
     await using ui = await signIn(operator.token, "", origin);
     await ui.shows(/No quorum.*Silent: 2, 3/s);
+    await ui.click("link", "Keys");
+    await ui.shows(/All keys\s+(?!Asking|Loading)\S/, ".panel");
   };
   const staysOut = async () => {
     await using ui = await signIn(narrow, "");
-    await ui.shows(/While the cluster has no leader, sign in/);
+    await ui.shows(/Without a leader, no password works.*caucus cluster explain/s);
   };
   await Promise.all([seesWhy(`https://${member().apiAddress}`), staysOut()]);
   await seesWhy(`http://${agent.apiAddress}`);
@@ -199,6 +229,8 @@ describe("the dashboard of a cluster with a secret", NEEDS_CHROMIUM, () => {
     "signs a revoked token out on any page, and keeps the text of its user",
     keepsDraftOverRevocation,
   );
+  it("shows unsaved text after the right to write it has ended", keepsDraftWithoutRight);
+  it("hides no page if it is not told the rights", offersWhatItCannotJudge);
   it("works at an agent", worksAtAgent);
   it("works in a browser that trusts the authority, and checks the certificate", trustsAuthority);
   it("stays current behind nginx, with and without WebSockets", worksBehindProxy);

@@ -68,6 +68,20 @@ async function plansFromNow() {
   await ui.shows(new RegExp(`It has ${before + 1} instances`), "dialog");
 }
 
+async function keepsOthersMaintenance() {
+  await using ui = await open("nodes?node=edge");
+  await ui.click("button", "Begin maintenance…");
+  await client.services.setNodeMaintenance("edge", "new disk");
+  await ui.enter("Reason", "mine");
+  await ui.shows(/maintenance has changed meanwhile/, "dialog");
+  await ui.click("button", "Cancel");
+  await ui.shows(/Maintenance\s+new disk/);
+  await ui.click("button", "End maintenance…");
+  await ui.shows(/Reason\s+new disk/, "dialog");
+  await ui.click("button", "End maintenance");
+  await ui.shows(/State\s+up/);
+}
+
 async function reachesOldEvents() {
   await client.services.register("busy", { checks: PASSING });
   await client.services.heartbeat(
@@ -203,11 +217,15 @@ async function showsHidden() {
     async () => (await client.services.show("cart")).instances.length === 1,
     3 * HIDDEN_AFTER_MS,
   );
+  assert.deepEqual(await client.services.list({ prefix: "lonely" }), []);
   await using ui = await open("nodes?node=doomed");
-  await ui.shows(/What runs on it\s+1 hidden\s+cart-2\s+cart.*hidden/s);
+  await ui.shows(/What runs on it\s+2 hidden\s+cart-2\s+cart.*hidden/s);
   await ui.click("link", /^cart-2 cart/);
   await ui.shows(/cart\s+1 hidden\s+1 passing/, "[aria-label=Services]");
   await ui.shows(/Instance cart-2.*clients are no longer told of it/s);
+  await ui.shows(/lonely\s+1 hidden/, "[aria-label=Services]");
+  await ui.go("find?text=lonely");
+  await ui.shows(/^lonely.*hidden/s, "[aria-label=Instances]");
 }
 
 async function saysCutOff() {
@@ -219,6 +237,8 @@ async function saysCutOff() {
     await ui.click("link", page);
     await ui.shows(/This node hears no leader/, "main.old");
   }
+  await ui.go("find?text=4660");
+  await ui.shows(/Leases\s+\S[^\n]*\.\s+Instances/);
   await cluster.members.node(1).start();
   await ui.shows(/^(?!.*hears no leader)/s, "main:not(.old)");
 }
@@ -232,6 +252,7 @@ describe("services, nodes and locks in the dashboard", NEEDS_CHROMIUM, () => {
     // Hiding takes a minute, which passes during the other tests.
     const checks = [{ ...PASSING[0], removeAfterMs: HIDDEN_AFTER_MS }];
     await atDoomed.services.register("cart", { id: "cart-2", checks });
+    await atDoomed.services.register("lonely", { checks });
     await client.services.register("cart", { id: "cart-1" });
     await doomed.kill();
   });
@@ -239,6 +260,7 @@ describe("services, nodes and locks in the dashboard", NEEDS_CHROMIUM, () => {
 
   it("opens no instance by itself, and keeps a dialog whatever happens behind it", staysAtInstance);
   it("tells what maintenance does as of now, though the page is behind", plansFromNow);
+  it("neither replaces nor ends a maintenance that its user has not seen", keepsOthersMaintenance);
   it(
     "dates a failure however much has happened since, and leads to older events",
     reachesOldEvents,

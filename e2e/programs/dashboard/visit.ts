@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { eventually, installed, needs } from "@caucus/base/testing";
-import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import type { Browser, BrowserContextOptions, Page, Route } from "playwright-core";
 
 export const NEEDS_CHROMIUM: { readonly skip: string | false } = needs("chromium");
 
@@ -40,6 +40,8 @@ export interface Visit extends AsyncDisposable {
   enter(label: string | RegExp, text: string): Promise<void>;
   /** Goes to another view, such as `keys?key=a`, without a reload. */
   go(view: string): Promise<unknown>;
+  /** Holds back the next request to this URL. The result resolves with it, once it was sent. */
+  holdRequest(url: RegExp): Promise<() => Promise<Route>>;
   /** Reloads the page, which from then on neither polls nor watches, and so falls behind. */
   holdUpdates(): Promise<unknown>;
   /** Resolves once the element is wholly within the window, and within the list that has it. */
@@ -86,6 +88,11 @@ export async function visit(
       await page.keyboard.press("Enter");
     },
     go: (view) => page.evaluate(`location.hash = ${JSON.stringify(`#/${view}`)}`),
+    async holdRequest(url) {
+      const held: Route[] = [];
+      await page.route(url, (route) => void held.push(route), { times: 1 });
+      return () => eventually(`a request to ${url}`, () => held[0] ?? false);
+    },
     async holdUpdates() {
       await page.addInitScript(`{
         const set = setTimeout;

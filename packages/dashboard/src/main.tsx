@@ -1,6 +1,4 @@
 import { render } from "preact";
 import { App } from "./shell/app.tsx";
 
-const needsToken = document.querySelector('meta[name="caucus-token"][content="required"]') !== null;
-
-render(<App needsToken={needsToken} />, document.getElementById("app") as HTMLElement);
+render(<App />, document.getElementById("app") as HTMLElement);

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { findLease, LeaseView } from "../leases/lease-view.tsx";
 import { Locks } from "../leases/lock-list.tsx";
 import { Nodes } from "../nodes/nodes-page.tsx";
-import { Hint, More, Panel, Search, Show } from "../parts/blocks.tsx";
+import { Failure, Hint, More, Panel, Search, Show } from "../parts/blocks.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, useGrowing, useLive } from "../parts/use-live.ts";
@@ -42,7 +42,7 @@ export function FindPage({ query }: Route): VNode {
 function Found({ text }: { readonly text: string }): VNode {
   const { client } = useSession();
   const load = async (signal: AbortSignal, limit: number) => {
-    const services = await client.services.list({ search: text, signal });
+    const services = await client.services.list({ search: text, hidden: true, signal });
     const all: (readonly Listed[])[] = [];
     for (const { name } of services.slice(0, limit))
       all.push((await readService(client, name, signal)).instances);
@@ -55,7 +55,7 @@ function Found({ text }: { readonly text: string }): VNode {
     every(EVERY_MS),
     [],
   );
-  const { value: lease } = useLive(
+  const { error, value: lease } = useLive(
     () => findLease(client, text),
     () => new Promise(() => {}),
     [],
@@ -64,6 +64,11 @@ function Found({ text }: { readonly text: string }): VNode {
   return (
     <>
       {lease !== undefined && <LeaseView text={lease} />}
+      {error && (
+        <Panel title="Leases">
+          <Failure error={error} />
+        </Panel>
+      )}
       <Panel title="Instances">
         <Show live={found}>
           {({ instances, searched, services }) => (

@@ -1,4 +1,6 @@
 /** Text that was typed and not saved. It outlasts its editor, and the end of a token. */
+import type { CaucusError } from "@caucus/client";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Version } from "./guarded-writes.ts";
 import type { EditedForm } from "./value-forms.ts";
 
@@ -18,9 +20,19 @@ export interface Draft extends DraftPlace {
   readonly text: string;
   /** Whether it was sent, and no answer came. */
   readonly isInDoubt?: boolean;
+  /** Of the last Save, whose answer may come after its editor was left. */
+  readonly attempt?: Attempt | undefined;
 }
 
+type Attempt =
+  | { readonly kind: "sent" }
+  | { readonly kind: "failed"; readonly error: CaucusError }
+  | { readonly kind: "conflict"; readonly stored: Version | undefined };
+
 const drafts = new Map<string, Draft>();
+const listeners = new Set<() => void>();
+/** The editor that is on the screen. */
+let editor: { readonly id: string; readonly close: (saved?: string) => void } | undefined;
 
 addEventListener("beforeunload", (event) => {
   if (hasDrafts()) event.preventDefault();
@@ -30,16 +42,56 @@ function idOf({ isNew, name, user }: DraftPlace): string {
   return JSON.stringify([user, isNew, name]);
 }
 
+function tell(): void {
+  for (const listener of listeners) listener();
+}
+
+/** Renders again whenever a draft changes, or an editor opens or closes. */
+export function useDrafts(): void {
+  const [, setRound] = useState(0);
+  useLayoutEffect(() => {
+    const listener = (): void => setRound((last) => last + 1);
+    listeners.add(listener);
+    return () => void listeners.delete(listener);
+  }, []);
+}
+
+export function useOpenEditor(place: DraftPlace, close: (saved?: string) => void): void {
+  useDrafts();
+  const latest = useRef(close);
+  latest.current = close;
+  useLayoutEffect(() => {
+    editor = { id: idOf(place), close: (saved) => latest.current(saved) };
+    tell();
+    return () => {
+      editor = undefined;
+      tell();
+    };
+  }, []);
+}
+
 export function draftAt(place: DraftPlace): Draft | undefined {
   return drafts.get(idOf(place));
 }
 
 export function keepDraft(draft: Draft): void {
   drafts.set(idOf(draft), draft);
+  tell();
 }
 
 export function forgetDraft(place: DraftPlace): void {
   drafts.delete(idOf(place));
+  tell();
+}
+
+/** Also closes its editor, but an answer that comes late takes the user from no other view. */
+export function endDraft(place: DraftPlace, saved?: string): void {
+  forgetDraft(place);
+  if (isOpen(place)) editor?.close(saved);
+}
+
+export function isOpen(place: DraftPlace): boolean {
+  return editor?.id === idOf(place);
 }
 
 export function draftsOf(user: string | undefined): readonly Draft[] {

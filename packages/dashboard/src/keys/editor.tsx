@@ -1,31 +1,33 @@
 /** Creates or changes a key. If that has changed meanwhile, it shows both versions. */
 import { CaucusError } from "@caucus/client";
 import type { VNode } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Failure, Hint } from "../parts/blocks.tsx";
 import { Confirm, type Plan, useAction } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
+import type { Live } from "../parts/use-live.ts";
 import { number } from "../parts/words.ts";
-import { type Draft, type DraftPlace, draftAt, forgetDraft, keepDraft } from "./drafts.ts";
+import {
+  type Draft,
+  type DraftPlace,
+  draftAt,
+  endDraft,
+  forgetDraft,
+  keepDraft,
+  useOpenEditor,
+} from "./drafts.ts";
 import { replace, type Version } from "./guarded-writes.ts";
+import type { KeyState } from "./use-key.ts";
 import { Difference, Value } from "./value.tsx";
 import { bestForm, bytesOf, editedAs, fieldTextOf, isHex, isJson, isSame } from "./value-forms.ts";
 
 interface EditorProps {
   /** For a new key, only a suggestion. */
   readonly name: string;
-  readonly isNew?: boolean;
-  /** The key as it is now. */
-  readonly current?: Version | undefined;
-  /** The editor stays until this resolves, so that it does not give way to the old value. */
-  readonly onSaved?: () => Promise<void>;
+  /** Undefined for a new key. */
+  readonly live?: Live<KeyState>;
   /** With the key, if it was saved. */
   readonly close: (saved?: string) => void;
-}
-
-interface Conflict {
-  readonly key: string;
-  readonly stored: Version | undefined;
 }
 
 const NOTHING = new Uint8Array(0);
@@ -47,50 +49,59 @@ function inOtherForm({ form, text }: Draft): Pick<Draft, "form" | "text"> {
   return { form: other, text: fieldTextOf(other, bytes) };
 }
 
-function useDraft({ close, current, isNew = false, name, onSaved }: EditorProps) {
+function useDraft({ close, live, name }: EditorProps) {
   const { client, user } = useSession();
-  const [resumed] = useState(() => draftAt({ user, isNew, name }));
-  const [draft, setDraft] = useState(() => resumed ?? draftOf({ user, isNew, name }, current));
-  const [lastConflict, setConflict] = useState<Conflict>();
-  const form = useRef<HTMLFormElement>(null);
-  const conflict = lastConflict?.key === draft.key ? lastConflict : undefined;
+  const place = { user, isNew: live === undefined, name };
+  useOpenEditor(place, close);
+  const [resumed] = useState(() => draftAt(place));
+  const [untouched, setUntouched] = useState(() => resumed ?? draftOf(place, live?.value?.current));
+  const draft = draftAt(place) ?? untouched;
   const change = (part: Partial<Draft>): void => {
     const changed = { ...draft, ...part };
-    (isTouched(changed) ? keepDraft : forgetDraft)(changed);
-    setDraft(changed);
-  };
-  const end = (saved?: string): void => {
-    if (draftAt(draft) === draft) forgetDraft(draft);
-    // An answer that comes late must not take the user from another view.
-    if (form.current?.isConnected) close(saved);
+    (isTouched(changed) || changed.attempt?.kind === "sent" ? keepDraft : forgetDraft)(changed);
+    setUntouched(changed);
   };
   const save = async (): Promise<void> => {
-    const { key, seen } = draft;
-    const before = conflict ? conflict.stored : seen;
-    const value = bytesOf(draft.form, draft.text);
-    const content = { value, lease: before?.lease, flags: (before ?? seen)?.flags };
-    const outcome = await replace(client, key, before, content).catch((thrown: unknown) => {
-      if (CaucusError.from(thrown).outcome === "unknown") change({ isInDoubt: true });
-      throw thrown;
-    });
-    if (outcome.kind === "conflict") {
-      const stored = outcome.theirs;
-      const isOwn = draft.isInDoubt && stored && isSame(stored.value, value);
-      if (!isOwn) return setConflict({ key, stored });
+    const { attempt, isInDoubt = false, key, seen } = draft;
+    const before = attempt?.kind === "conflict" ? attempt.stored : seen;
+    try {
+      const value = bytesOf(draft.form, draft.text);
+      const content = { value, lease: before?.lease, flags: (before ?? seen)?.flags };
+      change({ attempt: { kind: "sent" } });
+      const outcome = await replace(client, key, before, content);
+      if (outcome.kind === "conflict") {
+        const stored = outcome.theirs;
+        const isOwn = isInDoubt && stored && isSame(stored.value, value);
+        if (!isOwn) return change({ attempt: { kind: "conflict", stored } });
+      }
+      // Or the editor would give way to the old value.
+      await live?.refresh();
+      endDraft(place, key);
+    } catch (thrown) {
+      const error = CaucusError.from(thrown);
+      change({
+        attempt: { kind: "failed", error },
+        isInDoubt: isInDoubt || error.outcome === "unknown",
+      });
     }
-    await onSaved?.();
-    end(key);
   };
-  return { change, conflict, draft, element: form, end, isResumed: resumed !== undefined, save };
+  return { change, draft, isResumed: resumed !== undefined, save };
 }
 
 export function Editor(props: EditorProps): VNode {
-  const { change, conflict, draft, element, end, isResumed, save } = useDraft(props);
-  const { form, isNew, key, seen, text } = draft;
-  const { error, isBusy, run } = useAction();
+  const { change, draft, isResumed, save } = useDraft(props);
+  const { attempt, form, isNew, key, seen, text } = draft;
+  const [isBusy, conflict] = [attempt?.kind === "sent", attempt?.kind === "conflict" && attempt];
+  const { error: refusal, run } = useAction();
+  const error = refusal ?? (attempt?.kind === "failed" && attempt.error);
   const wasJson = useMemo(() => seen !== undefined && bestForm(seen.value) === "JSON", [seen]);
-  useEffect(() => element.current?.querySelector<HTMLElement>("input, textarea")?.focus(), []);
-  const hasChanged = !conflict && !isBusy && props.current?.modRevision !== seen?.modRevision;
+  const element = useRef<HTMLFormElement>(null);
+  useLayoutEffect(
+    () => element.current?.querySelector<HTMLElement>("input, textarea")?.focus(),
+    [],
+  );
+  const now = props.live?.value;
+  const hasChanged = !conflict && !isBusy && now && now.current?.modRevision !== seen?.modRevision;
   return (
     <form
       ref={element}
@@ -107,7 +118,9 @@ export function Editor(props: EditorProps): VNode {
           <input
             class="code"
             value={key}
-            onInput={({ currentTarget }) => change({ key: currentTarget.value, isInDoubt: false })}
+            onInput={({ currentTarget }) =>
+              change({ key: currentTarget.value, isInDoubt: false, attempt: undefined })
+            }
             readOnly={isBusy}
             required
             spellcheck={false}
@@ -145,7 +158,7 @@ export function Editor(props: EditorProps): VNode {
           />
           Edit as hex
         </label>
-        {!isBusy && <Leave draft={draft} end={end} />}
+        {!isBusy && <Leave draft={draft} />}
         <button type="submit" class="primary" disabled={isBusy}>
           {conflict ? (conflict.stored ? "Replace it with mine" : "Create it again") : "Save"}
         </button>
@@ -154,16 +167,16 @@ export function Editor(props: EditorProps): VNode {
   );
 }
 
-function Leave({ draft, end }: { readonly draft: Draft; readonly end: () => void }): VNode {
+function Leave({ draft }: { readonly draft: Draft }): VNode {
   const plan = (): Plan => ({
     question: `Discard your text for ${draft.key || "the new key"}?`,
     body: <p>What you have typed is lost. The key stays as it is stored.</p>,
-    act: async () => end(),
+    act: async () => endDraft(draft),
   });
   return draftAt(draft) ? (
     <Confirm label="Discard" isGrave plan={plan} />
   ) : (
-    <button type="button" onClick={() => end()}>
+    <button type="button" onClick={() => endDraft(draft)}>
       Cancel
     </button>
   );
@@ -184,7 +197,10 @@ function whyUnsaved({ isInDoubt, seen }: Draft, stored: Version | undefined): st
 function BothVersions({
   draft,
   stored,
-}: Pick<Conflict, "stored"> & { readonly draft: Draft }): VNode {
+}: {
+  readonly draft: Draft;
+  readonly stored: Version | undefined;
+}): VNode {
   const { form, text } = draft;
   const yours = useMemo(
     () => (form === "hex" && !isHex(text) ? undefined : bytesOf(form, text)),

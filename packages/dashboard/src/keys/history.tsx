@@ -107,7 +107,7 @@ export function DeletedHistory(props: Omit<HistoryProps, "newest">): VNode {
               Deleted at revision {number(change.revision)}
               <MadeBy name={name} revision={change.revision} />
             </Hint>
-<History key={change.revision} newest={last} {...props} />
+            <History key={change.revision} newest={last} {...props} />
           </>
         )
       }
@@ -178,7 +178,9 @@ function PutBack({ live, name, old, onDone }: PutBackProps): VNode {
     const current = await currentOf(live);
     const canHave = async (lease: string): Promise<unknown> =>
       lease === current?.lease ||
-      (await client.leases.show(lease, { limit: 1 }).catch(noneIf("not_found", "permission_denied")));
+      (await client.leases
+        .show(lease, { limit: 1 })
+        .catch(noneIf("not_found", "permission_denied")));
     const lease = old.lease !== undefined && (await canHave(old.lease)) ? old.lease : undefined;
     const content = { value: old.value, flags: old.flags, lease };
     return {

@@ -8,6 +8,7 @@ import { useSession } from "../parts/session.ts";
 import { useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { number, size } from "../parts/words.ts";
+import { draftAt } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
 import { requireReplaced, type Version } from "./guarded-writes.ts";
 import { Change, DeletedHistory, History } from "./history.tsx";
@@ -22,20 +23,22 @@ interface KeyViewProps {
   readonly view: string | null;
 }
 
-export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
+export function KeyView(props: KeyViewProps): VNode {
+  const { name: key, prefix, view } = props;
   const [mayWrite = false, mayDelete = false] = [
     useMay({ verb: "write", key }),
     useMay({ verb: "delete", key }),
   ];
   const live = useKey(key);
   const { current, isLocal } = live.value ?? {};
-  const isEditing = view === "edit" && mayWrite;
+  // Its user can always get at a draft, if only to copy it.
+  const hasDraft = draftAt({ user: useSession().user, isNew: false, name: key }) !== undefined;
+  const isEditing = view === "edit" && (mayWrite || hasDraft);
   // The editor takes the focus with it, so the link that opened it gets it back.
   const edit = useRef<HTMLAnchorElement>(null);
   useEffect(() => {
     if (!isEditing && document.activeElement === document.body) edit.current?.focus();
   }, [isEditing]);
-  const close = (): void => go("keys", { prefix, key });
   const actions = live.value && !isEditing && (
     <>
       {mayWrite && (
@@ -57,28 +60,22 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
           The cluster does not confirm this. It is from this node's copy, and may be old.
         </p>
       )}
-      <Show live={live}>
-        {() => {
-          if (isEditing) return <Editor name={key} current={current} onSaved={live.refresh} close={close} />;
-          if (current)
-            return (
-              <Existing
-                name={key}
-                current={current}
-                live={live}
-                mayWrite={mayWrite}
-                prefix={prefix}
-                view={view}
-              />
-            );
-          return (
-            <>
-              <Hint>This key does not exist. It appears here when it is written.</Hint>
-              {!isLocal && <DeletedHistory name={key} live={live} mayWrite={mayWrite} />}
-            </>
-          );
-        }}
-      </Show>
+      {isEditing && (live.value || hasDraft) ? (
+        <Editor name={key} live={live} close={() => go("keys", { prefix, key })} />
+      ) : (
+        <Show live={live}>
+          {() =>
+            current ? (
+              <Existing {...props} current={current} live={live} mayWrite={mayWrite} />
+            ) : (
+              <>
+                <Hint>This key does not exist. It appears here when it is written.</Hint>
+                {!isLocal && <DeletedHistory name={key} live={live} mayWrite={mayWrite} />}
+              </>
+            )
+          }
+        </Show>
+      )}
     </Panel>
   );
 }
@@ -139,7 +136,9 @@ function Delete({ live, name }: OfKey): VNode {
             <p class="notice warn">A session holds it, and loses that lock.</p>
           )}
           {current.lease !== undefined && (
-            <p class="notice warn">It has a lease. If it stands for a lock, its holder loses that.</p>
+            <p class="notice warn">
+              It has a lease. If it stands for a lock, its holder loses that.
+            </p>
           )}
           {current.modRevision !== shown?.modRevision && (
             <>

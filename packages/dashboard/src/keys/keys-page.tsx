@@ -3,14 +3,14 @@ import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { Hint, Name, Panel, Search, Show } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
-import { go, hrefOf, placeOf, type Route } from "../parts/route.ts";
+import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { onChange, useLive, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
 import { BinaryKey } from "./binary-key.tsx";
 import { DeletePrefix } from "./delete-prefix.tsx";
-import { draftsOf } from "./drafts.ts";
+import { draftAt } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
 import { isAllCurrent, isCurrentAt, type KeyRow, type KeyRows, readRows } from "./key-rows.ts";
 import { KeyView } from "./key-view.tsx";
@@ -18,6 +18,7 @@ import { ReadableKeys } from "./readable-keys.tsx";
 
 export function KeysPage({ query }: Route): VNode {
   const [prefix, key, view] = [query.get("prefix") ?? "", query.get("key"), query.get("view")];
+  const { user } = useSession();
   const bytes = query.get("bytes");
   const [mayRead, mayWrite] = [useMay({ verb: "read", prefix }), useMay({ verb: "write", prefix })];
   const mayDelete = useMay({ verb: "delete", prefix });
@@ -41,7 +42,6 @@ export function KeysPage({ query }: Route): VNode {
           onSearch={(text) => go("keys", { prefix: text })}
         />
         <Crumbs prefix={prefix} />
-        <Unsaved open={view === "new" || view === "edit" ? `${view} ${key ?? prefix}` : ""} />
         {mayRead && (
           <Level key={prefix} prefix={prefix} chosen={bytes ? `bytes ${bytes}` : `key ${key}`} />
         )}
@@ -52,9 +52,9 @@ export function KeysPage({ query }: Route): VNode {
         <KeyView key={key} name={key} prefix={prefix} view={view} />
       ) : bytes !== null ? (
         <BinaryKey key={bytes} base64={bytes} prefix={prefix} />
-      ) : view === "new" && mayWrite ? (
+      ) : view === "new" && (mayWrite || draftAt({ user, isNew: true, name: prefix })) ? (
         <Panel key={prefix} title="New key" isWanted>
-          <Editor name={prefix} isNew close={(saved) => go("keys", { prefix, key: saved })} />
+          <Editor name={prefix} close={(saved) => go("keys", { prefix, key: saved })} />
         </Panel>
       ) : (
         <div class="panel blank">
@@ -66,30 +66,6 @@ export function KeysPage({ query }: Route): VNode {
         </div>
       )}
     </div>
-  );
-}
-
-/** Leads back to the drafts, but for the one that is `open`. */
-function Unsaved({ open }: { readonly open: string }): VNode | null {
-  const drafts = draftsOf(useSession().user).filter(
-    ({ isNew, name }) => `${isNew ? "new" : "edit"} ${name}` !== open,
-  );
-  if (drafts.length === 0) return null;
-  return (
-    <p class="notice warn links">
-      Not saved:
-      {drafts.map(({ isNew, key, name }) => (
-        <a
-          key={`${isNew} ${name}`}
-          href={hrefOf(
-            "keys",
-            isNew ? { prefix: name, view: "new" } : { ...placeOf(key), view: "edit" },
-          )}
-        >
-          {visible(isNew ? `new key ${key}`.trimEnd() : key)}
-        </a>
-      ))}
-    </p>
   );
 }
 

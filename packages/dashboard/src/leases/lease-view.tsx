@@ -151,8 +151,8 @@ export function EndLease({ id, label, onDone }: EndLeaseProps): VNode {
       body: (
         <>
           <p>
-            This {behavior}s {counted(keyCount, "key")}, and ends its locks. Its program may go on
-            as the holder until it notices that.
+            This {behavior}s {counted(keyCount, "key")} and any that it gets meanwhile, and ends its
+            locks. Its program may go on as the holder until it notices that.
             {lockDelayMs > 0 && ` Nobody can acquire those keys for ${duration(lockDelayMs)}.`}
           </p>
           <ul class="code">

@@ -24,7 +24,7 @@ const TONES: Readonly<Record<ServiceNode["state"], Tone>> = {
 
 interface NodeViewProps {
   readonly node: ServiceNode;
-  readonly onChange: () => Promise<void>;
+  readonly nodes: Live<readonly ServiceNode[]>;
 }
 
 export function NodeBadge({ node: { maintenance, state } }: Pick<NodeViewProps, "node">): VNode {
@@ -32,7 +32,7 @@ export function NodeBadge({ node: { maintenance, state } }: Pick<NodeViewProps, 
   return <Badge tone={TONES[state]}>{state}</Badge>;
 }
 
-export function NodeView({ node, onChange }: NodeViewProps): VNode {
+export function NodeView({ node, nodes }: NodeViewProps): VNode {
   const { client } = useSession();
   const { address, checks, maintenance, meta, name } = node;
   const mayRegister = useMay({ verb: "register", prefix: "" });
@@ -53,10 +53,7 @@ export function NodeView({ node, onChange }: NodeViewProps): VNode {
             Node <span class="code">{visible(name)}</span>
           </>
         }
-        actions={
-          mayRegister &&
-          services && <Maintenance node={node} live={live} onChange={onChange} />
-        }
+        actions={mayRegister && services && <Maintenance node={node} live={live} nodes={nodes} />}
         isWanted={services !== undefined}
       >
         <Facts
@@ -104,24 +101,27 @@ function countsOf(instances: readonly Listed[]): Parameters<typeof Counts>[0]["o
 function Maintenance({
   live,
   node,
-  onChange,
+  nodes,
 }: NodeViewProps & { readonly live: Live<readonly Listed[]> }): VNode {
   const { client } = useSession();
   const { maintenance, name } = node;
   const set = (reason: string | undefined): Promise<void> =>
-    client.services.setNodeMaintenance(name, reason).then(onChange).then(live.refresh);
+    client.services.setNodeMaintenance(name, reason).then(nodes.refresh).then(live.refresh);
   return (
     <MaintenanceDialog
       of={`the node ${name}`}
       isOn={maintenance !== undefined}
       isGrave={servicesIn(live.value ?? []).some(({ status }) => status !== "critical")}
       set={set}
-      beginning={async () =>
-        <>
-          Every instance on <code>{visible(name)}</code> counts as critical until the maintenance
-          ends. It has {counted(servicesIn(await live.loadNow()).length, "instance")}.
-        </>
-      }
+      read={async () => ({
+        reason: (await nodes.loadNow()).find((each) => each.name === name)?.maintenance,
+        beginning: (
+          <>
+            Every instance on <code>{visible(name)}</code> counts as critical until the maintenance
+            ends. It has {counted(servicesIn(await live.loadNow()).length, "instance")}.
+          </>
+        ),
+      })}
       ending={
         <>
           The instances on <code>{visible(name)}</code> get traffic again, if their checks pass and

@@ -38,7 +38,7 @@ export function NodesPage({ query }: Route): VNode {
         </Show>
       </Panel>
       {node ? (
-        <NodeView key={node.name} node={node} onChange={live.refresh} />
+        <NodeView key={node.name} node={node} nodes={live} />
       ) : (
         <div class="panel blank">
           {chosen !== undefined && live.value

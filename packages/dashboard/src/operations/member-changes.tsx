@@ -107,7 +107,11 @@ function changesOf(
   };
 }
 
-export function MemberChanges({ live, member, state: { members } }: Scene & { readonly member: Member }): VNode {
+export function MemberChanges({
+  live,
+  member,
+  state: { members },
+}: Scene & { readonly member: Member }): VNode {
   // The API names a member by its id, so a change might hit the other one.
   if (members.some(({ id, key }) => id === member.id && key !== member.key))
     return <div class="actions">Two members have this id; see caucus cluster explain.</div>;
@@ -119,7 +123,9 @@ export function MemberChanges({ live, member, state: { members } }: Scene & { re
     <div class="actions">
       {Object.entries(changesOf(member, members)).map(
         ([label, change]) =>
-          change && <Offer key={label} label={label} changeOf={(now) => changeIn(label, now)} live={live} />,
+          change && (
+            <Offer key={label} label={label} changeOf={(now) => changeIn(label, now)} live={live} />
+          ),
       )}
     </div>
   );

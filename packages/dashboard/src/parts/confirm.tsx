@@ -51,12 +51,16 @@ export function Confirm({ isGrave = false, label, plan }: ConfirmProps): VNode {
   const ask = useContext(ASK);
   const { isBusy, run } = useAction();
   const open = async (): Promise<void> => {
+    const { hash } = location;
+    let planned: Plan;
     try {
-      ask({ ...(await plan()), isGrave, label });
+      planned = await plan();
     } catch (thrown) {
       const obstacle = causeOf(CaucusError.from(thrown));
-      ask({ question: `${label}: not possible now`, body: null, obstacle, act: open, label });
+      planned = { question: `${label}: not possible now`, body: null, obstacle, act: open };
     }
+    // Over another view, the question would seem to be about that.
+    if (location.hash === hash) ask({ ...planned, isGrave, label });
   };
   return (
     <button

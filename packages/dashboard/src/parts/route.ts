@@ -1,5 +1,6 @@
 /** Each view has a URL. It is all in the fragment, so names of keys reach no log of a proxy. */
 import { useEffect, useState } from "preact/hooks";
+import { NEEDS_TOKEN } from "./session.ts";
 
 export interface Route {
   /** Empty at the start. */
@@ -22,9 +23,9 @@ export function placeOf(key: string): Parameters {
   return { prefix: key.slice(0, key.lastIndexOf("/") + 1), key };
 }
 
-/** This view, on the dashboard of another node. */
+/** This view, on the dashboard of a member. With a secret that has HTTPS, though an agent has not. */
 export function hrefAt(apiAddress: string | undefined): string {
-  return `${location.protocol}//${apiAddress}/ui/${location.hash}`;
+  return `${NEEDS_TOKEN ? "https:" : location.protocol}//${apiAddress}/ui/${location.hash}`;
 }
 
 export function go(page: string, parameters?: Parameters): void {

@@ -11,9 +11,14 @@ export type Right = NonNullable<Identity["rights"]>[number];
  */
 export const PATIENTLY = { timeoutMs: 10_000 } as const;
 
+/** Whether the cluster has a secret. */
+export const NEEDS_TOKEN: boolean =
+  document.querySelector('meta[name="caucus-token"][content="required"]') !== null;
+
 export interface Access {
   /** Undefined without a token. */
   readonly user: string | undefined;
+  /** True unless the cluster has said otherwise. */
   readonly has: (right: Right) => boolean;
   readonly readable: NonNullable<Identity["readable"]>;
 }
@@ -39,6 +44,6 @@ export function connect(token?: string): Client {
   });
 }
 
-export function accessOf({ readable = [], rights = [], user }: Partial<Identity>): Access {
-  return { user, has: (right) => user === undefined || rights.includes(right), readable };
+export function accessOf({ readable = [], rights, user }: Partial<Identity>): Access {
+  return { user, has: (right) => rights?.includes(right) ?? true, readable };
 }

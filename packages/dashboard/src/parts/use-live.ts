@@ -141,11 +141,15 @@ export function noneIf(...codes: readonly ErrorCode[]): (thrown: unknown) => und
   };
 }
 
-/** Whether the user may do something; undefined until that is known. */
+/**
+ * Whether the user may do something; undefined until that is known. If the question fails, reading is
+ * tried anyway, so that the view says why it has nothing.
+ */
 export function useMay(question: Parameters<Client["auth"]["can"]>[0]): boolean | undefined {
   const { client, user } = useSession();
   const ask = async (signal: AbortSignal): Promise<boolean> =>
     user === undefined || (await client.auth.can(question, { signal })).allowed;
-  const { value } = useLive(ask, every(10_000), [question]);
-  return user === undefined || value;
+  const { error, value } = useLive(ask, every(10_000), [question]);
+  const isRead = "verb" in question && question.verb === "read";
+  return user === undefined || (value ?? (error && (isRead || undefined)));
 }

@@ -75,7 +75,9 @@ function Maintenance({ instance, live }: InstanceViewProps): VNode {
   const set = (reason: string | undefined): Promise<void> =>
     client.services.setMaintenance({ service, id, node }, reason).then(live.refresh);
   const othersIn = (whole: WholeService | undefined): number =>
-    whole?.instances.filter((each) => pathOf(each) !== pathOf(instance) && each.status !== "critical").length ?? 0;
+    whole?.instances.filter(
+      (each) => pathOf(each) !== pathOf(instance) && each.status !== "critical",
+    ).length ?? 0;
   const named = (
     <>
       Instance <code>{visible(id)}</code> on the node <code>{visible(node)}</code>
@@ -87,14 +89,20 @@ function Maintenance({ instance, live }: InstanceViewProps): VNode {
       isOn={maintenance !== undefined}
       isGrave={othersIn(live.value) === 0}
       set={set}
-      beginning={async () => {
-        const others = othersIn(await live.loadNow());
-        return <>
-          {named} counts as critical until the maintenance ends.{" "}
-          {others === 0
-            ? "The service then has no instance that gets traffic."
-            : `The service keeps ${counted(others, "other instance")}.`}
-        </>
+      read={async () => {
+        const whole = await live.loadNow();
+        const others = othersIn(whole);
+        return {
+          reason: whole.instances.find((each) => pathOf(each) === pathOf(instance))?.maintenance,
+          beginning: (
+            <>
+              {named} counts as critical until the maintenance ends.{" "}
+              {others === 0
+                ? "The service then has no instance that gets traffic."
+                : `The service keeps ${counted(others, "other instance")}.`}
+            </>
+          ),
+        };
       }}
       ending={<>{named} gets traffic again, if its checks pass.</>}
     />

@@ -22,7 +22,7 @@ export function ServicesPage({ query }: Route): VNode {
   const { client } = useSession();
   const [find, service] = [query.get("find") ?? "", query.get("service") ?? undefined];
   const live = useLive(
-    (signal) => client.services.list({ search: find || undefined, signal }),
+    (signal) => client.services.list({ search: find || undefined, hidden: true, signal }),
     every(EVERY_MS),
     [find],
   );
@@ -173,9 +173,7 @@ function Service({ chosen, find, index, match, name: service }: ServiceProps): V
           }
         </Show>
       </Panel>
-      {instance && (
-        <InstanceView key={chosen} instance={instance} live={live} />
-      )}
+      {instance && <InstanceView key={chosen} instance={instance} live={live} />}
       {chosen !== undefined && value && !instance && (
         <Panel
           title={

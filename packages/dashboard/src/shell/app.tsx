@@ -7,6 +7,7 @@ import { ClusterPage } from "../cluster/cluster-page.tsx";
 import { FindPage } from "../find/find-page.tsx";
 import { draftsOf, forgetDraft } from "../keys/drafts.ts";
 import { KeysPage } from "../keys/keys-page.tsx";
+import { Unsaved } from "../keys/unsaved.tsx";
 import { LeasesPage } from "../leases/leases-page.tsx";
 import { LoadPage } from "../load/load-page.tsx";
 import { NodesPage } from "../nodes/nodes-page.tsx";
@@ -18,6 +19,7 @@ import {
   type Access,
   accessOf,
   connect,
+  NEEDS_TOKEN,
   PATIENTLY,
   SESSION,
   useSession,
@@ -64,9 +66,9 @@ const PAGES: ReadonlyMap<string, Tab> = new Map<string, Tab>([
   ["find", { title: "Find", Page: FindPage }],
 ]);
 
-export function App({ needsToken }: { readonly needsToken: boolean }): VNode {
+export function App(): VNode {
   const [client, setClient] = useState<Client | undefined>(() =>
-    needsToken ? undefined : connect(),
+    NEEDS_TOKEN ? undefined : connect(),
   );
   const [identity, setIdentity] = useState<Partial<Identity>>({});
   const [whyEnded, setWhyEnded] = useState<string>();
@@ -138,6 +140,7 @@ function Frame(): VNode {
       <main class={isOld ? "old" : undefined}>
         <h1 class="unseen">{title}</h1>
         <NodeNotice node={node} />
+        <Unsaved />
         <Dialogs>
           {Page ? <Page {...route} /> : <Hint>There is no such page. Choose one at the top.</Hint>}
         </Dialogs>

@@ -60,7 +60,14 @@ export function useOwnNode(): OwnNode {
     isCutOff,
     heardAtMs: ping.value?.atMs,
     others: members.filter(
-      ({ apiAddress, isSelf, role }) => !isSelf && role !== undefined && apiAddress !== undefined,
+      ({ apiAddress, isRemoved, isSelf, role, rpcAddress, state }) =>
+        // An agent knows no roles.
+        (self?.rpcAddress === undefined ? rpcAddress : role) !== undefined &&
+        apiAddress !== undefined &&
+        !isSelf &&
+        !isRemoved &&
+        state !== "dead" &&
+        state !== "left",
     ),
   };
 }

@@ -67,8 +67,9 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
         {error && <Failure error={error} />}
         {error && WITHOUT_QUORUM.includes(error.code) && (
           <p class="aside">
-            While the cluster has no leader, sign in at a member, with a token that has{" "}
-            <code>cluster:view</code>.
+            Without a leader, no password works, and no token can be made. Sign in with a token that
+            has <code>cluster:view</code>, or run{" "}
+            <code>caucus cluster explain --secret-file FILE</code> at a member.
           </p>
         )}
         <button type="submit" class="primary" disabled={isBusy}>
