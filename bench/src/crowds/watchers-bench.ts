@@ -6,6 +6,7 @@ import { fill, numbered, put, remove, times } from "../etcd-client/checked-calls
 import { message } from "../etcd-client/etcd-calls.ts";
 import { KvClient } from "../etcd-client/kv-client.ts";
 import { Bystander, p99Of } from "../lists/bystander.ts";
+import { readCount } from "../product/product-options.ts";
 import { quiet } from "../product/rounds.ts";
 import { medianOf } from "../report/median.ts";
 import {
@@ -21,32 +22,34 @@ import { portOf, type System } from "../systems/system.ts";
 import { WatchCrowd } from "./watch-crowd.ts";
 
 const [WATCHES, CONNECTIONS] = [1_000, 10];
-const [PUTS, PUT_INTERVAL_MS] = [400, 10];
+const PUT_INTERVAL_MS = 10;
 const [DELETED_KEYS, WAITING_WATCHES] = [120_000, 50_000];
 const WARM_UP_MS = 1_500;
 
 const ROWS = {
-  quiet: (turn) => beside(turn, "quiet", async () => () => sleep(PUTS * PUT_INTERVAL_MS)),
-  busy: (turn) => besideCrowd(turn, "busy", 100),
-  stalled: (turn) => besideCrowd(turn, "stalled", 2_000),
+  quiet: (turn, puts) => beside(turn, "quiet", async () => () => sleep(puts * PUT_INTERVAL_MS)),
+  busy: (turn, puts) => besideCrowd(turn, "busy", puts, 100),
+  stalled: (turn, puts) => besideCrowd(turn, "stalled", puts, 2_000),
   async deletion(turn) {
     const [aloneMs, watchedMs] = [await deletion(turn, 0), await deletion(turn, WAITING_WATCHES)];
     turn.note("`deletion` alone, CPU ms", aloneMs);
     turn.note("`deletion` with watches, CPU ms", watchedMs);
     turn.note("`deletion` with watches ÷ alone", watchedMs / aloneMs);
   },
-} as const satisfies Record<string, (turn: Turn) => Promise<void>>;
+} as const satisfies Record<string, (turn: Turn, puts: number) => Promise<void>>;
 
 export function benchWatchers(args: readonly string[]): Promise<Comparison> {
   const options = {
     rows: { type: "string" },
+    seconds: { type: "string", default: "4" },
     "memory-mb": { type: "string" },
     ...RUN_OPTIONS,
   } as const;
   const { values } = parseArgs({ args: [...args], options });
   const rows = readRows(Object.keys(ROWS) as (keyof typeof ROWS)[], values.rows);
+  const puts = (1_000 * readCount("--seconds", values.seconds, 600)) / PUT_INTERVAL_MS;
   return compareFresh("one node with many watches", values, async (turn) => {
-    for (const row of rows) await ROWS[row](turn);
+    for (const row of rows) await ROWS[row](turn, puts);
   });
 }
 
@@ -72,7 +75,12 @@ function beside(
 }
 
 /** The puts come at a fixed rate, so that a faster node gets no more load. */
-async function besideCrowd(turn: Turn, row: "busy" | "stalled", bytes: number): Promise<void> {
+async function besideCrowd(
+  turn: Turn,
+  row: "busy" | "stalled",
+  count: number,
+  bytes: number,
+): Promise<void> {
   let crowd: WatchCrowd | undefined;
   await beside(turn, row, async (system) => {
     const watchers = new WatchCrowd(portOf(system), CONNECTIONS, false);
@@ -82,12 +90,12 @@ async function besideCrowd(turn: Turn, row: "busy" | "stalled", bytes: number): 
     return async () => {
       using client = new KvClient(portOf(system));
       const [beganMs, puts] = [performance.now(), [] as Promise<unknown>[]];
-      while (puts.length < PUTS) {
+      while (puts.length < count) {
         await sleep(Math.max(0, beganMs + puts.length * PUT_INTERVAL_MS - performance.now()));
         puts.push(put(client, "crowded", "v".repeat(bytes)));
       }
       await Promise.all(puts);
-      if (row === "busy") await watchers.received(WATCHES * PUTS);
+      if (row === "busy") await watchers.received(WATCHES * count);
     };
   }).finally(() => crowd?.[Symbol.dispose]());
 }
