@@ -5,15 +5,19 @@ import { Heap } from "./heap.ts";
 
 test("a heap has its least item first, whatever is added and deleted", () => {
   fc.assert(
-    fc.property(fc.array(fc.nat(60), { maxLength: 300, size: "max" }), (items) => {
-      const [heap, model] = [new Heap<number>((left, right) => left < right), new Set<number>()];
-      for (const item of items) {
-        if (model.delete(item)) heap.delete(item);
-        else {
-          model.add(item);
+    fc.property(fc.array(fc.nat(60), { maxLength: 300, size: "max" }), (values) => {
+      const items = Array.from({ length: 61 }, (_, value) => ({ value, heapPlace: 0 }));
+      const heap = new Heap<(typeof items)[0]>((left, right) => left.value < right.value);
+      const model = new Set<number>();
+      for (const value of values) {
+        const item = items[value] ?? assert.fail();
+        heap.delete(item);
+        if (!model.delete(value)) {
+          model.add(value);
           heap.add(item);
         }
-        assert.deepEqual([heap.first ?? Infinity, heap.size], [Math.min(...model), model.size]);
+        const least = heap.first?.value ?? Infinity;
+        assert.deepEqual([least, heap.size], [Math.min(...model), model.size]);
       }
     }),
   );

@@ -1,62 +1,61 @@
-interface Slot<Item> {
-  readonly item: Item;
-  at: number;
+/** An item is in one heap at most, and knows its place there. */
+export interface Heaped {
+  heapPlace: number;
 }
 
 /** A set that knows its first item. What `isBefore` says of an item must not change while it is here. */
-export class Heap<Item> {
+export class Heap<Item extends Heaped> {
   readonly #isBefore: (left: Item, right: Item) => boolean;
-  readonly #slots: Slot<Item>[] = [];
-  readonly #slotOf = new Map<Item, Slot<Item>>();
+  readonly #items: Item[] = [];
 
   constructor(isBefore: (left: Item, right: Item) => boolean) {
     this.#isBefore = isBefore;
   }
 
   get first(): Item | undefined {
-    return this.#slots[0]?.item;
+    return this.#items[0];
   }
 
   get size(): number {
-    return this.#slots.length;
+    return this.#items.length;
   }
 
   filter(isMeant: (item: Item) => boolean): Item[] {
-    return [...this.#slotOf.keys()].filter(isMeant);
+    return this.#items.filter(isMeant);
   }
 
-  /** The item must not be here yet. */
   add(item: Item): void {
-    const slot = { item, at: this.#slots.length };
-    this.#slotOf.set(item, slot);
-    this.#slots.push(slot);
-    this.#sift(slot);
+    item.heapPlace = this.#items.push(item) - 1;
+    this.#sift(item);
   }
 
   delete(item: Item): void {
-    const slot = this.#slotOf.get(item);
-    if (slot === undefined) return;
-    const last = this.#slots.at(-1) as Slot<Item>;
-    this.#swap(slot, last);
-    this.#slots.pop();
-    this.#slotOf.delete(item);
-    if (last !== slot) this.#sift(last);
+    if (this.#items[item.heapPlace] !== item) return;
+    const last = this.#items.at(-1) as Item;
+    this.#swap(item, last);
+    this.#items.pop();
+    if (last !== item) this.#sift(last);
   }
 
-  #sift(slot: Slot<Item>): void {
+  #sift(item: Item): void {
+    const items = this.#items;
     for (;;) {
-      const parent = slot.at > 0 ? this.#slots[(slot.at - 1) >> 1] : undefined;
-      const [left, right] = [this.#slots[2 * slot.at + 1], this.#slots[2 * slot.at + 2]];
-      const child = left && right && this.#isBefore(right.item, left.item) ? right : left;
-      if (parent && this.#isBefore(slot.item, parent.item)) this.#swap(slot, parent);
-      else if (child && this.#isBefore(child.item, slot.item)) this.#swap(slot, child);
+      const at = item.heapPlace;
+      const parent = at > 0 ? items[(at - 1) >> 1] : undefined;
+      const left = items[2 * at + 1];
+      const right = items[2 * at + 2];
+      const child = left && right && this.#isBefore(right, left) ? right : left;
+      if (parent && this.#isBefore(item, parent)) this.#swap(item, parent);
+      else if (child && this.#isBefore(child, item)) this.#swap(item, child);
       else return;
     }
   }
 
-  #swap(one: Slot<Item>, other: Slot<Item>): void {
-    [one.at, other.at] = [other.at, one.at];
-    this.#slots[one.at] = one;
-    this.#slots[other.at] = other;
+  #swap(one: Item, other: Item): void {
+    const at = one.heapPlace;
+    one.heapPlace = other.heapPlace;
+    other.heapPlace = at;
+    this.#items[one.heapPlace] = one;
+    this.#items[at] = other;
   }
 }

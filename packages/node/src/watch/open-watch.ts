@@ -7,13 +7,15 @@ import type {
   WatchSink,
 } from "../api/key-watch.ts";
 import type { Feed } from "./feed.ts";
+import type { Heaped } from "./heap.ts";
+import type { Linked, LinkedList } from "./linked-list.ts";
 import { type Batch, beginOf, type EventPosition } from "./watch-events.ts";
 
 /** A watch begins by reading few parts, because most that begin in the past have missed little. */
 export const FIRST_STRIDE = 2;
 
 /** One open watch, as the hub sees it: how far it has come, and what it waits for. */
-export class OpenWatch {
+export class OpenWatch implements Heaped, Linked<OpenWatch> {
   /** The first event that it may not have been told yet. */
   next: EventPosition;
   /** How many parts of the history it reads in sequence in one step. 0: it wants few, and asks the index. */
@@ -31,6 +33,10 @@ export class OpenWatch {
   toldMs: number;
   /** N79: whether the last message has told the client why there is no news. */
   isWarned = false;
+  heapPlace = 0;
+  list: LinkedList<OpenWatch> | undefined;
+  earlier: OpenWatch | undefined;
+  later: OpenWatch | undefined;
   readonly feed: Feed;
   readonly connection: number;
   #isFull = false;

@@ -29,6 +29,7 @@ import type { WatchCounts } from "../api/node-metrics.ts";
 import { BatchReader } from "./batch-reader.ts";
 import type { Feed } from "./feed.ts";
 import { Heap } from "./heap.ts";
+import { LinkedList } from "./linked-list.ts";
 import { OpenWatch } from "./open-watch.ts";
 import { isToldEarlier, nextRoundMs, roundMsOf } from "./rounds.ts";
 import { Stragglers } from "./stragglers.ts";
@@ -71,17 +72,17 @@ export class WatchHub {
   /** Watches that began "now" when the node had no state yet. */
   readonly #unplaced = new Set<OpenWatch>();
   /** Watches that have been told all that there is for them. Their positions move only when they wake. */
-  readonly #idle = new Map<Feed, Set<OpenWatch>>();
+  readonly #idle = new Map<Feed, LinkedList<OpenWatch>>();
   /** Idle watches that are owed a mark at a revision which is still to come. */
   readonly #early = new Heap<OpenWatch>((one, other) => markedAt(one) < markedAt(other));
   /** N355: watches that stand before a deletion, in the order in which it passes their ranges. */
   readonly #parked = new Heap<OpenWatch>(isPassedEarlier);
   /** Watches that keep up, and have something to be told. No long read comes before their turns. */
-  readonly #woken = new Set<OpenWatch>();
+  readonly #woken = new LinkedList<OpenWatch>();
   /** N371: the same for those of a crowd. */
   readonly #paced = new Heap<OpenWatch>(isToldEarlier);
   /** Watches that are behind and can take more, in the order of their turns. */
-  readonly #behind = new Set<OpenWatch>();
+  readonly #behind = new LinkedList<OpenWatch>();
   readonly #stragglers = new Stragglers();
   #reader: BatchReader;
   #reading: { readonly watch: OpenWatch; readonly steps: Generator<void> } | undefined;
@@ -158,8 +159,7 @@ export class WatchHub {
     const needed = Math.min(revision, currentRevision(state));
     const isUntold = ({ next }: OpenWatch): boolean => next.revision <= needed;
     for (const watch of this.#paced.filter(isUntold)) this.#wake(watch);
-    const isTold =
-      this.#tail.hasRead(needed) && !this.#isUnparked() && ![...this.#woken].some(isUntold);
+    const isTold = this.#tail.hasRead(needed) && !this.#isUnparked() && !this.#woken.some(isUntold);
     if (isTold) return !this.#stragglers.need(needed, nowMs());
     this.#schedule();
     return false;
@@ -214,8 +214,7 @@ export class WatchHub {
     this.#activate(watch);
     this.#ofStrangers.delete(watch);
     this.#unplaced.delete(watch);
-    this.#woken.delete(watch);
-    this.#behind.delete(watch);
+    watch.list?.delete(watch);
     this.#stragglers.delete(watch);
     this.#tail.leave(watch.feed);
     if (watch.feed.watches === 0) this.#idle.delete(watch.feed);
@@ -234,9 +233,8 @@ export class WatchHub {
       return true;
     }
     watch.stage = "idle";
-    const idle = this.#idle.get(feed);
-    if (idle === undefined) this.#idle.set(feed, new Set([watch]));
-    else idle.add(watch);
+    if (!this.#idle.has(feed)) this.#idle.set(feed, new LinkedList());
+    this.#idle.get(feed)?.add(watch);
     if (watch.mark !== undefined && markedAt(watch) > this.#tail.passed) this.#early.add(watch);
     return true;
   }
@@ -245,7 +243,7 @@ export class WatchHub {
     if (watch.stage === "parked") this.#parked.delete(watch);
     else if (watch.stage === "paced") this.#paced.delete(watch);
     else if (watch.stage === "idle") {
-      this.#idle.get(watch.feed)?.delete(watch);
+      watch.list?.delete(watch);
       this.#early.delete(watch);
       const upTo = this.#upTo(watch);
       if (watch.next.revision <= upTo) watch.next = beginOf(upTo + 1);
@@ -263,7 +261,8 @@ export class WatchHub {
   #wakeFeeds(feeds: ReadonlySet<Feed>): void {
     const roundMs = roundMsOf(feeds);
     for (const feed of feeds) {
-      for (const watch of this.#idle.get(feed) ?? []) {
+      const idle = this.#idle.get(feed);
+      for (let watch = idle?.first; watch !== undefined; watch = idle?.first) {
         if (roundMs === 0 || watch.isFull) this.#wake(watch);
         else {
           this.#activate(watch);
@@ -376,7 +375,7 @@ export class WatchHub {
   #serveWoken(): boolean {
     const due = this.#dueWatch();
     if (due !== undefined) this.#wake(due);
-    const [watch] = this.#woken;
+    const watch = this.#woken.first;
     if (watch === undefined) return due !== undefined;
     this.#woken.delete(watch);
     // What the first step has read of a large revision is in the cache when the watch begins again.
@@ -390,7 +389,7 @@ export class WatchHub {
   /** Takes one step. Returns false if there is none. */
   #serveBehind(): boolean {
     if (this.#reading === undefined) {
-      const [watch] = this.#behind;
+      const watch = this.#behind.first;
       if (watch === undefined) return false;
       this.#behind.delete(watch);
       this.#reading = { watch, steps: this.#serve(watch) };
