@@ -2,7 +2,7 @@
 import { answerOf, bodyOf, optionalInteger } from "./body.ts";
 import { answerOrProblem, problemResponses } from "./problem.ts";
 
-const tags = ["agents"] as const;
+const tags = ["between nodes"] as const;
 const text = (description: string) => ({ type: "string", description }) as const;
 const integer = { type: "integer" } as const;
 const index = {

@@ -80,7 +80,7 @@ const redeemed = {
 export type RedeemedBody = FromSchema<typeof redeemed>;
 
 export const redeemSchema = {
-  tags: ["access"],
+  tags: ["between nodes"],
   summary: "Exchange an invitation for the cluster secret. Requires TLS.",
   body: bodyOf(["code"], { code: { type: "string" } }),
   response: { 200: redeemed, ...problemResponses },

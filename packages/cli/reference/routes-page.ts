@@ -9,7 +9,8 @@ const HEAD = `# Routes
 <!-- Written by \`npm run fix\` from the routes that a node declares; changes here are lost. -->
 
 A node documents the requests and responses of Caucus's own API at \`/docs\`. [The HTTP API](http-api.md) describes
-errors and conventions, and [the etcd API](etcd-api.md) has its own page.
+errors and conventions, and [the etcd API](etcd-api.md) has its own page. Routes that only nodes call are not listed
+here, and may change in any release.
 
 In a secured cluster, most HTTP routes require [a permission](../operating/access.md). A route that accepts
 *any credential* still authorizes each request for the keys or services that it touches. A *public* route requires no
@@ -34,6 +35,7 @@ interface Route {
   readonly handlerRequires?: string;
   readonly schema?: {
     readonly summary?: string;
+    readonly tags?: readonly string[];
     readonly querystring?: { readonly properties?: object };
   };
 }
@@ -41,6 +43,7 @@ interface Route {
 export async function routesPage(): Promise<string> {
   const routes = (await declaredRoutes())
     .filter(({ method, url }) => method !== "HEAD" && !url.startsWith("/dialects/"))
+    .filter(({ schema }) => !schema?.tags?.includes("between nodes"))
     .sort((a, b) => compareTexts(`${a.url} ${a.method}`, `${b.url} ${b.method}`));
   const rowOf = ({ access = "public", method, schema, url, ...consul }: Route): string[] => [
     codes([`${method} ${url}`]),

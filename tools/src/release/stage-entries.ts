@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { build } from "esbuild";
 
-const ENTRIES: Readonly<Record<string, readonly string[]>> = {
+export const ENTRIES: Readonly<Record<string, readonly string[]>> = {
   index: ["cli"],
   client: ["client"],
   raft: ["raft", "node/raft"],

@@ -87,7 +87,7 @@ async function describeRoutes(
         { name: "access", description: "Tokens, roles, users and quotas" },
         { name: "cluster", description: "Members and their state" },
         { name: "admin", description: "Changing the cluster" },
-        { name: "agents", description: "How agents take part in the registry; not for clients" },
+        { name: "between nodes", description: "Not for clients: any release may change these" },
         { name: "health", description: "For supervisors and load balancers" },
         { name: "metrics", description: "For monitoring" },
         ...dialects
