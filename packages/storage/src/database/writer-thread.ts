@@ -12,6 +12,7 @@ import { FenceFile } from "../fence/fence-file.ts";
 import { failureText } from "../storage-failure.ts";
 import type { FenceStep } from "../storage-write.ts";
 import { attachWriter } from "./attach-writer.ts";
+import { freeAtOnce } from "./free-at-once.ts";
 import { decodeOperations, spentBuffers } from "./write-encoder.ts";
 import { WriterMailbox } from "./writer-mailbox.ts";
 import {
@@ -88,8 +89,10 @@ function writeWaiting(count: number = waiting.length): void {
   unlessFailed(() => {
     const outcome = write(group);
     const last = group.at(-1)?.last;
-    const spent = spentBuffers(group.flatMap(({ operations }) => operations));
+    const operations = group.flatMap((request) => request.operations);
+    const spent = spentBuffers(operations);
     if (last !== undefined) reply({ kind: "written", last, spent, ...outcome }, spent);
+    freeAtOnce(operations);
     if (database.isClearing) writeSoon();
   });
 }
