@@ -1,5 +1,6 @@
 /** Forwarded requests, the registry and questions about rights share one pool of members. */
 import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
 import { Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { createAgent, RegistryLink } from "@caucus/agent";
@@ -84,4 +85,33 @@ test("V19: requests go to a member that has left gossip, once it takes renewals 
   const { link, url, users } = await agentOver(t, [gossiped(1, port, "left")]);
   assert.equal((await fetch(`${url}/api/kv/a`)).status, 503);
   await eventually("a request is passed on", () => link.renew("edge").then(users.forwarder));
+});
+
+test("H264: an agent leaves a slow member for another, but waits for the last one", {
+  timeout: 20_000,
+}, async (t) => {
+  const slow = new EventEmitter();
+  let isSlow = true;
+  const startSlow = () =>
+    startPretender(t, (_, response) => {
+      if (!isSlow) response.end(ANSWER);
+      else slow.emit("held", () => response.end(ANSWER));
+    });
+  const nodes = [gossiped(1, await startSlow()), gossiped(2, await startSlow())];
+  const agents = [await agentOver(t, nodes), await agentOver(t, nodes)] as const;
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const relayed = async () => assert.equal((await fetch(`${agents[0].url}/v1/kv/a`)).status, 200);
+  for (const use of [relayed, agents[1].users.rights]) {
+    isSlow = true;
+    const [first, used] = [once(slow, "held"), use()];
+    await first;
+    const second = once(slow, "held");
+    t.mock.timers.tick(5_000);
+    const [answer] = await second;
+    t.mock.timers.tick(9_000);
+    isSlow = false;
+    answer();
+    await used;
+  }
+  t.mock.timers.reset();
 });

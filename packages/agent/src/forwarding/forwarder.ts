@@ -95,7 +95,7 @@ export class Forwarder {
     isLast: boolean,
   ): Promise<Attempt<MemberAnswer | undefined>> {
     const { hasBody, isRead, raw, response } = request;
-    const sent = await this.#send(member, request);
+    const sent = await this.#send(member, request, isLast);
     if (sent.kind === "upgraded") {
       response.writeHead(101, sent.answer.headers).flushHeaders();
       const tunnel = new SocketTunnel(raw.socket, sent.socket);
@@ -138,17 +138,23 @@ export class Forwarder {
     return { kind: "failed", why, isFinal: true, error: this.#lost(request, member, why) };
   }
 
-  #send(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
-    return isWait(request) ? this.#sendWait(member, request) : send(member, request);
+  #send(member: PooledMember, request: ForwardedRequest, isLast: boolean): Promise<SendOutcome> {
+    return isWait(request)
+      ? this.#sendWait(member, request, isLast)
+      : send(member, request, isLast);
   }
 
   /** When the agent stops, a wait is asked again without waiting, so that its client gets an answer. */
-  async #sendWait(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
+  async #sendWait(
+    member: PooledMember,
+    request: ForwardedRequest,
+    isLast: boolean,
+  ): Promise<SendOutcome> {
     if (!this.#isStopping) {
       let abandon = (): void => {};
       const end = (): void => abandon();
       this.#streams.add(end);
-      const sent = await send(member, request, (given) => {
+      const sent = await send(member, request, isLast, (given) => {
         abandon = given;
         if (this.#isStopping) end();
       });
@@ -156,7 +162,7 @@ export class Forwarder {
       if (!this.#isStopping || sent.kind === "answered") return sent;
     }
     dropWait(request);
-    return await send(member, request);
+    return await send(member, request, isLast);
   }
 
   #answer(request: ForwardedRequest, from: PooledMember, given: MemberAnswer): MemberAnswer {
@@ -211,11 +217,12 @@ function dropWait({ query, raw }: ForwardedRequest): void {
 async function send(
   member: PooledMember,
   request: ForwardedRequest,
+  isLast: boolean,
   began?: (abandon: () => void) => void,
 ): Promise<SendOutcome> {
   const { isRead, query, raw, relayed, response } = request;
-  if (relayed === undefined) return await sendToMember(member, request, began);
-  const found = member.relay.get(member.request);
+  if (relayed === undefined) return await sendToMember(member, request, isLast, began);
+  const found = member.relay.get(member.request, isLast);
   const relay = found instanceof Promise ? await found : found;
   if (relay instanceof Error) return { kind: "unreachable", why: relay.message };
   if (relay !== "declined" && !response.destroyed) {
@@ -227,5 +234,5 @@ async function send(
     if (sent !== undefined) return sent;
   }
   if (response.destroyed) return { kind: "unreachable", why: "the client has gone" };
-  return await sendToMember(member, request, began);
+  return await sendToMember(member, request, isLast, began);
 }

@@ -44,6 +44,7 @@ export type SendOutcome =
 export function sendToMember(
   { cluster, forwarding, request }: PooledMember,
   { hasBody, isRead, isWebSocket, raw, relayed, response }: ForwardedRequest,
+  isLastMember: boolean,
   began?: (abandon: () => void) => void,
 ): Promise<SendOutcome> {
   return new Promise((resolve) => {
@@ -55,7 +56,7 @@ export function sendToMember(
     let isUpgraded = false;
     forwarding.add(sending);
     let isConnected = false;
-    whenConnected(sending, () => {
+    whenConnected(sending, isLastMember, () => {
       isConnected = true;
       if (hasBody) raw.pipe(sending);
       else sending.end(relayed?.body);

@@ -12,6 +12,7 @@ import { MemberExchange, type WholeAnswer } from "./member-exchange.ts";
 import type { Attempt, MemberPool } from "./member-pool.ts";
 import type { PooledMember } from "./member-source.ts";
 import { FLEET_FEED } from "./relay-messages.ts";
+import { LAST_MEMBER_MS_MAX } from "./when-connected.ts";
 
 /**
  * The timeout of each kind of call. A member gives a write five seconds. `can` is a question about a
@@ -96,8 +97,8 @@ export class MemberCalls {
   async #ask(question: Question): Promise<Answer> {
     const { bearer, kind } = question;
     if (bearer !== undefined && !BEARER.test(bearer)) throw commandError(INVALID_CREDENTIAL);
-    const attempt = (member: PooledMember): Promise<Attempt<Answer>> =>
-      this.#attempt(member, question);
+    const attempt = (member: PooledMember, isLast: boolean): Promise<Attempt<Answer>> =>
+      this.#attempt(member, question, isLast && kind === "can");
     return await this.#pool.tryMembers(this.#membersFor(kind), "not_applied", attempt);
   }
 
@@ -127,9 +128,13 @@ export class MemberCalls {
     return members.slice(Math.floor(Math.random() * trusted));
   }
 
-  async #attempt(member: PooledMember, question: Question): Promise<Attempt<Answer>> {
+  async #attempt(
+    member: PooledMember,
+    question: Question,
+    isLastMember: boolean,
+  ): Promise<Attempt<Answer>> {
     const { kind } = question;
-    const exchange = this.#begin(member, question);
+    const exchange = this.#begin(member, question, isLastMember);
     let answer: WholeAnswer;
     try {
       answer =
@@ -156,7 +161,7 @@ export class MemberCalls {
     return judged;
   }
 
-  #begin(member: PooledMember, question: Question): MemberExchange {
+  #begin(member: PooledMember, question: Question, isLastMember: boolean): MemberExchange {
     const { agentToken = "", bearer, body, isOfConsul, kind, path } = question;
     const { listed } = this.#pool;
     const headers: Record<string, string> = {};
@@ -169,7 +174,10 @@ export class MemberCalls {
         kind === "feed" && listed?.mayNameCluster(member.address) ? undefined : member.cluster,
       headers,
       body: body && JSON.stringify(body),
-      timeoutMs: (listed ? FLEET_TIMEOUTS_MS : TIMEOUTS_MS)[kind],
+      timeoutMs: isLastMember
+        ? LAST_MEMBER_MS_MAX
+        : (listed ? FLEET_TIMEOUTS_MS : TIMEOUTS_MS)[kind],
+      isLastMember,
       answerBytesMax: kind === "can" ? CAN_BYTES_MAX : REGISTRY_BYTES_MAX,
     });
     if (kind !== "can") this.#open.add(exchange);

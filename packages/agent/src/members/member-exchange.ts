@@ -17,6 +17,8 @@ export interface MemberRequest {
   /** JSON. With it, the method is POST. */
   readonly body: string | undefined;
   readonly timeoutMs: number;
+  /** Whether a client waits for it, and no other member is left to ask. */
+  readonly isLastMember?: boolean;
   readonly answerBytesMax: number;
 }
 
@@ -49,7 +51,7 @@ export class MemberExchange {
 
   /** With `waitsForConnection`, the timeout begins only once there is one. */
   async overHttp(waitsForConnection: boolean): Promise<WholeAnswer> {
-    const { body, cluster, headers: given, path } = this.#request;
+    const { body, cluster, headers: given, isLastMember = false, path } = this.#request;
     const headers = { ...forwardedHeaders({}, cluster), ...given };
     if (body !== undefined) headers["content-type"] = "application/json";
     const sending = this.member.request({
@@ -58,7 +60,7 @@ export class MemberExchange {
       headers,
     });
     const startTimer = (): void => void sending.once("close", this.#startTimer());
-    if (waitsForConnection) whenConnected(sending, startTimer);
+    if (waitsForConnection) whenConnected(sending, isLastMember, startTimer);
     else startTimer();
     this.#abandon = (error) => sending.destroy(error);
     this.mayHaveArrived = true;
@@ -76,7 +78,7 @@ export class MemberExchange {
   /** Resolves with undefined if the member has not acted on the request, and wants it over HTTP. */
   async overRelay(): Promise<WholeAnswer | undefined> {
     const { body, cluster, headers: given, path: url } = this.#request;
-    const relay = await this.member.relay.get(this.member.request);
+    const relay = await this.member.relay.get(this.member.request, this.#request.isLastMember);
     if (this.#error !== undefined || relay instanceof Error) throw this.#error ?? relay;
     if (relay === "declined") return undefined;
     this.connection = relay;
