@@ -14,9 +14,9 @@ x-node: &node
   # Compose restarts no unhealthy container, so this can ask for readiness, which "up --wait" then awaits.
   healthcheck:
     test: [CMD, caucus-probe, /readyz]
-    interval: 2s
+    # Docker starts runc for each check, which costs far more than the probe, so don't ask more often.
+    interval: 10s
     timeout: 5s
-    retries: 5
     start_period: 5m
   environment:
     CAUCUS_SECRET_FILE: /run/secrets/caucus
