@@ -12,6 +12,7 @@ import { Mix, WAYS } from "../src/memory/loads.ts";
 import { withStage } from "../src/memory/stage.ts";
 import { type Client, GrpcClient, Refusal } from "../src/memory/ways.ts";
 import { drain } from "../src/slow/downloads.ts";
+import { GrpcDriver } from "../src/wide/drivers/grpc-driver.ts";
 import { Draw } from "../src/wide/input.ts";
 
 const VALUE = Buffer.alloc(400_000, "v");
@@ -24,7 +25,9 @@ test(
   async (t) => {
     const program = join(scratchFolder(t), "caucus.mjs");
     await writeFile(program, WITH_BALLAST);
-    await withStage({ ...OPTIONS, program }, async ({ cluster, keeper, member, ports }) => {
+    await withStage({ ...OPTIONS, program }, async ({ cluster, endpoint, member, ports }) => {
+      const keeper = new GrpcDriver(endpoint);
+      t.after(() => keeper.close());
       await eventually(
         "it is full",
         async () => (await metric(member, "caucus_memory_share")) === 0,

@@ -12,7 +12,7 @@ import { readRows } from "../runs/fresh-runs.ts";
 import { programIn } from "../systems/caucus-system.ts";
 import { withBuild } from "../systems/other-build.ts";
 import { peakMegabytes } from "../systems/process-usage.ts";
-import type { GrpcDriver } from "../wide/drivers/grpc-driver.ts";
+import { GrpcDriver } from "../wide/drivers/grpc-driver.ts";
 import { Draw } from "../wide/input.ts";
 import { DOOMED, LOADS, Mix, STORED } from "./loads.ts";
 import { startSmallRequests } from "./small-requests.ts";
@@ -69,16 +69,16 @@ function drawMixes(draw: Draw, count: number): string[][] {
 }
 
 async function measure(stage: Stage, { memoryMb, mixes, seconds, seed }: Plan): Promise<void> {
-  const { cluster, keeper, member, ports } = stage;
-  for (const keys of Object.values(STORED)) await fill(keeper, keys);
+  const { cluster, member, ports } = stage;
+  await prepare(stage, Object.values(STORED));
   const rows: (string | number)[][] = [];
   for (const [at, loads] of mixes.entries()) {
-    if (loads.includes("deletion")) await fill(keeper, DOOMED);
+    const revision = await prepare(stage, loads.includes("deletion") ? [DOOMED] : []);
     const nodes = [member, ...cluster.agents];
     // This resets the peak. The processes stay, with all that their allocators have kept.
     for (const { pid } of nodes) writeFileSync(`/proc/${pid}/clear_refs`, "5");
     const endSmallRequests = await startSmallRequests(stage.endpoint);
-    const mix = new Mix(ports, new Draw(`${seed} ${at}`), await keeper.revision(), seconds);
+    const mix = new Mix(ports, new Draw(`${seed} ${at}`), revision, seconds);
     const [{ errors, longestMs }, joinerMb] = await Promise.all([
       mix.ended.then(endSmallRequests),
       loads.includes("join") ? join(stage) : 0,
@@ -121,7 +121,20 @@ async function join({ cluster, member }: Stage): Promise<number> {
   return peakMb;
 }
 
-async function fill(keeper: GrpcDriver, [prefix, keys, bytes]: readonly [string, number, number]) {
+type Keys = readonly [prefix: string, keys: number, bytes: number];
+
+/** Resolves with the store's revision. It connects anew, because a full port closes idle connections. */
+async function prepare({ endpoint }: Stage, all: readonly Keys[]): Promise<number> {
+  const keeper = new GrpcDriver(endpoint);
+  try {
+    for (const keys of all) await fill(keeper, keys);
+    return await keeper.revision();
+  } finally {
+    keeper.close();
+  }
+}
+
+async function fill(keeper: GrpcDriver, [prefix, keys, bytes]: Keys): Promise<void> {
   const batch = Math.min(125, Math.floor(TRANSACTION_BYTES / bytes));
   const write = async (lane: number): Promise<void> => {
     for (let first = lane * batch; first < keys; first += 4 * batch) {

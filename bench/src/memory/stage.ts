@@ -6,7 +6,6 @@ import { createSecret } from "@caucus/security";
 import { targetOf } from "../load/http-load.ts";
 import { completeReserve } from "../systems/caucus-system.ts";
 import type { Endpoint } from "../wide/drivers/driver.ts";
-import { GrpcDriver } from "../wide/drivers/grpc-driver.ts";
 import type { Ports } from "./loads.ts";
 
 export interface StageOptions {
@@ -22,8 +21,6 @@ export interface Stage {
   readonly member: NodeProcess;
   readonly ports: Ports;
   readonly endpoint: Endpoint;
-  /** A client of the member that prepares the loads. */
-  readonly keeper: GrpcDriver;
 }
 
 export async function withStage(
@@ -48,6 +45,5 @@ export async function withStage(
     agent: { port: targetOf(agent).port, token, usesTls: false },
   };
   const endpoint = { httpPort: 0, etcdPort, dnsPort: 0, token, ca: token && "" };
-  const keeper = new GrpcDriver(endpoint);
-  await body({ cluster, endpoint, member, ports, keeper }).finally(() => keeper.close());
+  await body({ cluster, endpoint, member, ports });
 }
