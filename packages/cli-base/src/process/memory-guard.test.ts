@@ -41,3 +41,19 @@ test("H260: near the limit, old buffers are collected", needs("/proc"), async (t
   await eventually("it is freed", () => buffers() < before - 20 * MB, 3_000);
   assert.equal(gone.deref(), undefined);
 });
+
+test(
+  "H260: near the limit, the pages that the heap has left are given back",
+  needs("/proc"),
+  async (t) => {
+    const held: unknown[] = [Array.from({ length: 1_000_000 }, (_, at) => ({ list: [at] }))];
+    guardMemory(65 * MB, t.signal);
+    const before = process.memoryUsage.rss();
+    const isGivenBack = (): boolean => {
+      // Untouched, it takes no memory, but counts as garbage.
+      held[0] = new ArrayBuffer(30 * MB);
+      return process.memoryUsage.rss() < before - 50 * MB;
+    };
+    await eventually("the process has shrunk", isGivenBack, 5_000);
+  },
+);

@@ -21,6 +21,11 @@ const URGENT_MS = 2_000;
 
 /** Near the limit, so much new garbage is collected at once. V8 would let 64 MB of buffers pile up, and more while it marks. */
 const GARBAGE_BYTES = 20_000_000;
+/**
+ * From Node.js 24 on, V8 keeps the pages that its heap no longer needs, where no buffer can use them. Only its most
+ * thorough collection gives them back, which takes about three times as long.
+ */
+const FREE_PAGES_BYTES = 30_000_000;
 /** Such a collection stops the process, so a larger heap is left to V8. */
 const COLLECTED_HEAP_BYTES_MAX = 200_000_000;
 
@@ -50,7 +55,7 @@ export function guardMemory(limitBytes: number, ended: AbortSignal): void {
   };
   const look = (): void => {
     // Collecting takes at most a fifth of the time, or half of it at the last mark.
-    if (collectorShare < 1) collector.collectIfDue(share > 0 ? 4 : 1);
+    if (share < 1) collector.collectIfDue(share > 0 ? 4 : 1, collectorShare < 1);
     const [usedBytes, nowMs] = [anonymousBytes(), performance.now()];
     if (takeLargeMessages()) urgentUntilMs = nowMs + URGENT_MS;
     const next = shareAt(usedBytes, limitBytes);
@@ -71,22 +76,32 @@ function anonymousBytes(): number {
   return 1_024 * Number(/RssAnon:\s*(\d+)/.exec(decodeText(readFileSync(STATUS)))?.[1] ?? 0);
 }
 
+type Collect = (options?: { readonly type: "major"; readonly flavor: "last-resort" }) => void;
+
 class Collector {
-  #collect: (() => void) | undefined;
+  #collect: Collect | undefined;
   /** The least that was held since the last collection. */
   #keptBytes = 0;
+  /** The most that the heap has had since V8 last gave its free pages back. */
+  #heapPeakBytes = 0;
   #nextMs = 0;
 
   /** The next collection waits `restFactor` times as long as this one has taken. */
-  collectIfDue(restFactor: number): void {
+  collectIfDue(restFactor: number, isUrgent: boolean): void {
     const beganMs = performance.now();
     if (beganMs < this.#nextMs) return;
-    const { buffers, heap } = heldBytes();
+    const { buffers, heap, pages } = heldBytes();
     this.#keptBytes = Math.min(this.#keptBytes, heap + buffers);
-    if (heap + buffers < this.#keptBytes + GARBAGE_BYTES || heap > COLLECTED_HEAP_BYTES_MAX) return;
+    this.#heapPeakBytes = Math.max(this.#heapPeakBytes, pages);
+    const hasGarbage = isUrgent && heap + buffers >= this.#keptBytes + GARBAGE_BYTES;
+    const hasShrunk = pages <= this.#heapPeakBytes - FREE_PAGES_BYTES;
+    if (!(hasGarbage || hasShrunk) || heap > COLLECTED_HEAP_BYTES_MAX) return;
     if (this.#collect === undefined) setFlagsFromString("--expose-gc");
-    this.#collect ??= runInNewContext("gc") as () => void;
-    this.#collect();
+    this.#collect ??= runInNewContext("gc") as Collect;
+    if (hasShrunk) {
+      this.#collect({ type: "major", flavor: "last-resort" });
+      this.#heapPeakBytes = 0;
+    } else this.#collect();
     this.#keptBytes = heap + buffers;
     const endedMs = performance.now();
     this.#nextMs = endedMs + restFactor * (endedMs - beganMs);
@@ -94,8 +109,12 @@ class Collector {
 }
 
 /** Without the young generation, which has a fixed size, and which small requests fill all the time. */
-function heldBytes(): { readonly heap: number; readonly buffers: number } {
-  const { external_memory, used_heap_size } = getHeapStatistics();
+function heldBytes(): Readonly<Record<"heap" | "pages" | "buffers", number>> {
+  const { external_memory, total_physical_size, used_heap_size } = getHeapStatistics();
   const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-  return { heap: used_heap_size - (young?.space_used_size ?? 0), buffers: external_memory };
+  return {
+    heap: used_heap_size - (young?.space_used_size ?? 0),
+    pages: total_physical_size - (young?.physical_space_size ?? 0),
+    buffers: external_memory,
+  };
 }
