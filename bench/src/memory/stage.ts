@@ -1,7 +1,7 @@
 /** One member with its etcd port, and an agent with the least memory. */
 import { MEMORY_MB_MIN } from "@caucus/base";
-import { freePorts } from "@caucus/base/testing";
-import { type NodeProcess, RegistryCluster } from "@caucus/cli/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
+import { ask, type NodeProcess, RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { targetOf } from "../load/http-load.ts";
 import { completeReserve } from "../systems/caucus-system.ts";
@@ -39,6 +39,8 @@ export async function withStage(
   const agent = await cluster.addAgent("agent", [`--memory-mb=${MEMORY_MB_MIN.agent}`], program);
   const rights = ["read,write,delete=*", "backup"];
   const token = hasSecret ? await cluster.token("bench", ...rights) : undefined;
+  const isReady = async (): Promise<boolean> => (await ask(agent, "/readyz?strict")).status === 200;
+  await eventually("the agent has found the member", isReady);
   const ports = {
     member: { port: targetOf(member).port, token, usesTls: hasSecret },
     etcd: { port: etcdPort, token, usesTls: hasSecret },
