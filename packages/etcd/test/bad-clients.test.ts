@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect, createServer, type Socket } from "node:net";
+import { connect, createServer, Socket } from "node:net";
 import { after, before, describe, it, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { close, eventually, portOf } from "@caucus/base/testing";
 import { GrpcConnection, requestHead, unaryCall } from "@caucus/grpc";
+import { Reservation } from "@caucus/server";
 import { ask, must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
 import { connectRaw, frame, type RawCall, type RawConnection } from "./raw-grpc.ts";
@@ -199,6 +200,17 @@ describe("a member whose clients hold memory", () => {
     call.stream.close(8);
     await member.isIdle();
   });
+});
+
+test("E7: the gateway refuses a request that has waited long for memory", {
+  timeout: 20_000,
+}, async (t) => {
+  await using member = await startMember({ etcd: { patienceMs: 400 } });
+  const others = new Reservation(member.server.budgets.of.user.requests, new Socket());
+  t.after(() => others.close());
+  for (const bytes of [MIB, 1_024 * MIB]) others.resize(bytes);
+  const put = must(member.connect("gateway"), "Put", { key: "a", value: "v".repeat(MIB) });
+  await assert.rejects(put, /too many requests/);
 });
 
 test("E6: a call whose request does not come ends, and so does a connection after a broken frame", async (t) => {

@@ -168,7 +168,9 @@ export class RequestReader {
     this.#stopTimer();
     limits.waiting++;
     try {
-      const held = this.#room.hold(bytes);
+      // A socket that is not read does not show that its client has gone.
+      const waitMs = this.#ownSocket && this.context?.memoryWaitMs((2 * limits.patienceMs) / 3);
+      const held = this.#room.hold(bytes, waitMs);
       await (held && this.#ownSocket ? withoutReading(this.#ownSocket, held) : held);
     } finally {
       limits.waiting--;
