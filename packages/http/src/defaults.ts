@@ -46,7 +46,7 @@ export const HTTP_OPTIONS: NumberOptions<HttpLimits, keyof HttpLimits> = {
     default: 4_096,
     max: 1_000_000,
     unit: "connections",
-    doc: "The maximum number of open HTTP connections, not counting those between nodes. A member's default is lower if --memory-mb is below 1024, and the limit on open files can lower it too. A further client replaces the connection that has been idle for longest, or gets 503 if none is idle.",
+    doc: "The maximum number of open HTTP connections, not counting those between nodes. The default is lower if --memory-mb is below 2048, or 640 for an agent, and the limit on open files can lower it too. A further client replaces the connection that has been idle for longest, or gets 503 if none is idle.",
   },
   sniffTimeoutMs: timeout(
     5_000,

@@ -94,9 +94,10 @@ test("H261: the defaults for watches and connections follow the sum, and given v
     return [scaled.watchesMax, scaled.connectionsMax];
   };
   const given = { kind: "flag", name: "any" };
-  assert.deepEqual(limitsOf({ memoryMb: 512 }), [25_000, 2_048]);
-  assert.deepEqual(limitsOf({ memoryMb: 1_024 }), [50_000, 4_096]);
-  assert.equal(limitsOf({ memoryMb: 320, id: undefined })[1], 4_096);
+  assert.deepEqual(limitsOf({ memoryMb: 512 }), [25_000, 1_024]);
+  assert.deepEqual(limitsOf({ memoryMb: 1_024 }), [50_000, 2_048]);
+  assert.equal(limitsOf({ memoryMb: 320, id: undefined })[1], 2_048);
+  assert.equal(limitsOf({ memoryMb: 640, id: undefined })[1], 4_096);
   for (const limits of [
     limitsOf({}),
     limitsOf({ memoryMb: 2_048 }),

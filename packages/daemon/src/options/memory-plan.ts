@@ -62,7 +62,7 @@ export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
     uncommittedBytesMax: sizes.uncommitted,
     watchesMax: part("watchesMax", FULL_MEMORY_MB),
     // An agent has one port, and no storage beside it.
-    connectionsMax: part("connectionsMax", id === undefined ? leastMb : FULL_MEMORY_MB / 2),
+    connectionsMax: part("connectionsMax", id === undefined ? 2 * leastMb : FULL_MEMORY_MB),
   };
   return { sizes, scaled, warning: warning ?? (isHeapShort ? ofHeap : undefined) };
 }
