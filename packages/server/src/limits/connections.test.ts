@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
 import { test } from "node:test";
+import { setMemoryShare } from "@caucus/base";
 import { Connections } from "./connections.ts";
 
 /** The part of a socket that these tests need. */
@@ -65,4 +66,27 @@ test("H263: a newcomer replaces one that was refused, then a silent one, and nev
   assert.deepEqual(cut, ["refused", "silent"]);
   connections.hasTurn(waiting);
   assert.deepEqual([connections.admit(waiting, false), connections.isBehind], [undefined, false]);
+});
+
+test("H261: a node that is nearly full takes a further connection only in place of an idle one", (t) => {
+  t.after(() => setMemoryShare(1));
+  let nowMs = 0;
+  const connections = new Connections(16, () => nowMs);
+  const refusalsOf = (count: number): string[] =>
+    Array.from({ length: count }, (_, at) => {
+      const socket = new FakeSocket(`192.0.2.${at}`) as unknown as Socket;
+      connections.arrived(socket);
+      return connections.admit(socket, false) ?? [];
+    }).flat();
+  setMemoryShare(0);
+  assert.match(
+    refusalsOf(5).join(),
+    /^4 client connections may be open now with this node's memory_mb/,
+  );
+  setMemoryShare(1);
+  assert.deepEqual(refusalsOf(6), []);
+  setMemoryShare(0);
+  assert.match(refusalsOf(1).join(), /^10 client connections/);
+  nowMs += 1_000;
+  assert.equal(refusalsOf(11).length, 1);
 });

@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import { ConnectionRoom, type RoomCounts } from "@caucus/base";
+import { ConnectionRoom, guarded, type RoomCounts } from "@caucus/base";
 import type { Standing } from "@caucus/node";
 import { ClientShares } from "./client-shares.ts";
 
@@ -13,6 +13,9 @@ import { ClientShares } from "./client-shares.ts";
  * turn comes (H28), so these places are mostly for slow networks and silent connections.
  */
 const NEWCOMERS_MAX = 1_024;
+
+/** H265: so many newcomers may wait for their TLS handshake without being replaced, if there are files for them. */
+const WAITING_MAX = 8_192;
 
 /**
  * A client connection may be cut after it has been idle for this long, in ms. A busy client sends
@@ -65,6 +68,7 @@ export class Connections {
   readonly #shares: ClientShares;
   readonly #ofUsers = new WeakSet<Socket>();
   #limits: ConnectionLimits;
+  #waitingMax: number = WAITING_MAX;
 
   constructor(clientsMax: number, nowMs: () => number = () => performance.now()) {
     this.#limits = { clients: clientsMax, newcomers: NEWCOMERS_MAX, limit: "connections_max" };
@@ -119,6 +123,7 @@ export class Connections {
 
   setMax(limits: ConnectionLimits): void {
     this.#limits = { ...limits, newcomers: Math.min(limits.newcomers, NEWCOMERS_MAX) };
+    this.#waitingMax = Math.max(1, Math.min(limits.newcomers - NEWCOMERS_MAX, WAITING_MAX));
     this.#clients.setMax(limits.clients);
     this.agents.setMax(Math.ceil(limits.clients / 2));
     this.#fleet.setMax(Math.min(limits.fleet ?? FLEET_MAX, FLEET_MAX));
@@ -143,6 +148,10 @@ export class Connections {
     return [
       `${what}: new ones replace idle ones, or are refused. The maximum is set by ${this.#limits.limit}`,
     ];
+  }
+
+  get waitingMax(): number {
+    return this.#waitingMax;
   }
 
   /** Whether newcomers exceed their limit because some wait for their turn, which must then come soon. */
@@ -193,11 +202,17 @@ export class Connections {
    * stays a newcomer, and the caller must close it.
    */
   admit(socket: Socket, isVital: boolean): string | undefined {
+    // H261: a node that is nearly full takes no more than it has, or than a quarter of its limit.
+    const { clients } = this.#limits;
+    const held = Math.min(clients, Math.max(this.#clients.size, Math.ceil(clients / 4)));
+    this.#clients.setMax(guarded(1) === 0 ? held : clients);
     if (this.#shares.enter(socket) || (isVital && this.#watching.enter(socket))) {
       this.#newcomers.leave(socket);
       return undefined;
     }
     const { max } = this.#clients.counts();
+    if (max < clients)
+      return `${max} client connections may be open now with this node's memory_mb; use another node, or give this one more memory`;
     return this.#shares.hasShare(socket)
       ? `this client already has ${this.#shares.countOf(socket)} connections, all in use; the rest of the ${max} that ${this.#limits.limit} allows is reserved for others`
       : `all ${max} client connections are in use; the maximum is set by ${this.#limits.limit}`;

@@ -8,9 +8,10 @@ import type { AddressInfo, Socket, Server as TcpServer } from "node:net";
 import { type Address, formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import type { AccessControl, TimeSlices } from "@caucus/node";
-import { beginsTls, identityOf, type NodeSecurity } from "@caucus/security";
+import { beginsTls, CLUSTER_SERVER_NAME, identityOf, type NodeSecurity } from "@caucus/security";
 import { CertificateDrain } from "./certificate-drain.ts";
 import type { Connections } from "./connections.ts";
+import { HandshakeGate } from "./handshake-gate.ts";
 import type { ProbeLane } from "./probe-lane.ts";
 import { sniff } from "./sniff.ts";
 
@@ -58,6 +59,7 @@ export interface ListenerParts {
 
 export class Listener {
   readonly #parts: ListenerParts;
+  readonly #gate = new HandshakeGate();
   readonly #protocols: PortProtocols;
 
   constructor(parts: ListenerParts, protocols: PortProtocols) {
@@ -72,8 +74,8 @@ export class Listener {
     if (!connections.isBehind) slices.connectionCame();
   }
 
-  /** `security` is undefined inside of TLS, and on a node without a secret. */
-  #receive(socket: Socket, security: NodeSecurity | undefined): void {
+  /** `security` is undefined inside of TLS, and on a node without a secret. `below` carries the TLS. */
+  #receive(socket: Socket, security: NodeSecurity | undefined, below: Socket = socket): void {
     const { connections, lane, sniffTimeoutMs } = this.#parts;
     const protocols = this.#protocols;
     // H36: a connection that was reset has no address, and would not count as its client's. Node.js
@@ -90,26 +92,37 @@ export class Listener {
         connections.refused(socket);
         protocols.refuse(newcomer, reason);
       };
-      connections.awaitsTurn(socket);
-      lane.run(socket, urgency === "probe" ? "watching" : "connecting", () => {
+      const isTls = security !== undefined && beginsTls(firstBytes);
+      const decide = (): void => {
         connections.hasTurn(socket);
         if (!handOver()) return;
-        if (security !== undefined && beginsTls(firstBytes)) {
+        if (isTls) {
           const goOn = (secured: Socket): void => {
             connections.handedOver(socket);
-            this.#receive(secured, undefined);
+            this.#receive(secured, undefined, socket);
           };
           security.accept(socket, goOn, this.#parts.handshake);
         } else if (isHttp2 && protocols.http2 !== undefined) {
           connections.handedOver(socket);
+          this.#gate.leave(below);
           protocols.http2(socket);
         } else if (security?.admitPlain(socket) === false) refuse(undefined);
         else {
           const refusal = connections.admit(socket, urgency !== undefined);
-          if (refusal === undefined) this.#serve(newcomer);
-          else refuse(refusal);
+          if (refusal === undefined) {
+            this.#gate.leave(below);
+            this.#serve(newcomer);
+          } else refuse(refusal);
         }
-      });
+      };
+      const queue = (): void =>
+        lane.run(socket, urgency === "probe" ? "watching" : "connecting", decide);
+      // Nodes name the cluster in their first message, and never wait behind clients.
+      const isGated = isTls && !firstBytes.includes(CLUSTER_SERVER_NAME);
+      // Those beyond the limit wait too, but give way to later ones.
+      if (!isGated || this.#gate.waiting < connections.waitingMax) connections.awaitsTurn(socket);
+      if (isGated) this.#gate.enter(socket, queue);
+      else queue();
     });
   }
 
