@@ -1,30 +1,20 @@
-/** Prints the chart, or docs/performance.md with a new table between its two marks. */
+/** Prints the chart, or docs/performance.md with new tables between their marks. */
 import { readFileSync } from "node:fs";
-import { medianOf } from "../report/median.ts";
+import { TABLES } from "./page-tables.ts";
 import { ratioChart } from "./ratio-chart.ts";
-import { GROUPS, type Results, readResults, rounded, rowsOf } from "./results.ts";
+import { type Results, readResults } from "./results.ts";
 
 const PAGE = new URL("../../../../docs/performance.md", import.meta.url);
-const GENERATED = /(?<=<!-- generated from bench\/results\.json -->\n).*?(?=<!-- end -->)/s;
 
 function pageOf(results: Results): string {
-  const tables = GROUPS.flatMap((group) => [
-    `| ${[group.title, ...results.systems].join(" | ")} | ratio | in each run |`,
-    "|---|---|---|---|---|",
-    ...rowsOf(results, group).map(({ figures, name, ratios }) => {
-      const each = ratios.length === 1 ? "one run" : ratios.map(rounded).join(", ");
-      return `| ${[name, ...figures, rounded(medianOf(ratios)), each].join(" | ")} |`;
-    }),
-    "",
-  ]);
-  const table = `
-${tables.join("\n")}
-The benchmarks ran on Node.js ${results.node}, ${results.hasCachedCode ? "with" : "without"} V8's cached code, on ${results.machine}.
-
-`;
-  const page = readFileSync(PAGE, "utf8");
-  if (!GENERATED.test(page)) throw new Error("docs/performance.md lacks the marks of its table");
-  return page.replace(GENERATED, () => table);
+  let page = readFileSync(PAGE, "utf8");
+  for (const [name, tableOf] of Object.entries(TABLES)) {
+    const mark = `<!-- ${name}: generated from bench/results.json -->`;
+    const generated = new RegExp(`(?<=${mark}\n).*?(?=<!-- end -->)`, "s");
+    if (!generated.test(page)) throw new Error(`docs/performance.md lacks ${mark}`);
+    page = page.replace(generated, () => `\n${tableOf(results)}\n\n`);
+  }
+  return page;
 }
 
 process.stdout.write((process.argv[2] === "chart" ? ratioChart : pageOf)(readResults()));

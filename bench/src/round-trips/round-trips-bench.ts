@@ -11,7 +11,7 @@ import {
   meanWaitMs,
   type WaitsMs,
 } from "../runs/distant-runs.ts";
-import { RUN_OPTIONS, readRows } from "../runs/fresh-runs.ts";
+import { type Comparison, RUN_OPTIONS, readRows } from "../runs/fresh-runs.ts";
 import { withSlowDisks } from "../systems/slow-disks.ts";
 import type { System } from "../systems/system.ts";
 import { AT_BOTH_FOLLOWERS, gets, type Place, puts, WAITS, type Wait } from "./waits.ts";
@@ -25,7 +25,7 @@ interface Trial extends DistantTrial {
   readonly loads: readonly (typeof LOADS)[number][];
 }
 
-export async function benchRoundTrips(args: readonly string[]): Promise<void> {
+export async function benchRoundTrips(args: readonly string[]): Promise<Comparison> {
   const { values } = parseArgs({
     args: [...args],
     options: {
@@ -63,16 +63,20 @@ export async function benchRoundTrips(args: readonly string[]): Promise<void> {
     ...(stopsFollower ? [" while one follower is stopped"] : []),
   ];
   const title = `Calls${conditions.join(" and")}`;
+  const comparison: Record<string, number[][]> = {};
   for (const roundTripMs of distances) {
     const trial: Trial = { members, roundTripMs, calls, waits, loads };
-    await compareDistant(title, values, trial, (systems) => {
+    const measured = await compareDistant(title, values, trial, (systems) => {
       const slow = syncMs > 0 ? systems.flatMap(({ nodes }) => nodes.slice(1)) : [];
       const pids = slow.map(({ pid }) => pid);
       return withSlowDisks(pids, syncMs, () =>
         stopsFollower ? measureWithoutLast(systems, trial) : measure(systems, trial),
       );
     });
+    for (const [row, runs] of Object.entries(measured))
+      comparison[`${row}, ${roundTripMs} ms`] = runs;
   }
+  return comparison;
 }
 
 /** The last member of each system is a follower. */

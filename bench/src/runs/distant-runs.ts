@@ -14,7 +14,7 @@ import { measureRoundTrip } from "../systems/distance.ts";
 import { startEtcdSystem } from "../systems/etcd-system.ts";
 import { withBuild } from "../systems/other-build.ts";
 import type { System } from "../systems/system.ts";
-import type { RunOptions } from "./fresh-runs.ts";
+import type { Comparison, RunOptions } from "./fresh-runs.ts";
 
 export interface DistantTrial {
   readonly members: number;
@@ -31,10 +31,10 @@ export async function compareDistant(
   options: RunOptions,
   { members, roundTripMs }: DistantTrial,
   measure: (systems: readonly System[]) => Promise<WaitsMs>,
-): Promise<void> {
+): Promise<Comparison> {
   const count = readCount("--runs", options.runs, 100);
   const version = options["no-etcd"] === true ? undefined : await etcdVersion();
-  const compare = async (checkout?: string): Promise<void> => {
+  const compare = async (checkout?: string): Promise<Comparison> => {
     const unitMs = await measureRoundTrip(roundTripMs);
     const runs: WaitsMs[] = [];
     let systems: System[] = [];
@@ -58,9 +58,14 @@ export async function compareDistant(
     console.log(
       `\n${title}, on ${members} voters, in ${unit}. Node.js ${process.versions.node}.\n`,
     );
-    printWaits(systems, runs, unitMs);
+    const titles = [...(runs[0]?.keys() ?? [])];
+    const waitsOf = (row: string): number[][] =>
+      systems.map((_, place) => runs.map((run) => Number(run.get(row)?.[place])));
+    const comparison = Object.fromEntries(titles.map((row) => [row, waitsOf(row)]));
+    printWaits(systems, comparison, unitMs);
+    return comparison;
   };
-  await (options.build === undefined ? compare() : withBuild(options.build, compare));
+  return options.build === undefined ? compare() : withBuild(options.build, compare);
 }
 
 /** The mean without the slowest tenth. Random pauses keep the calls out of step with heartbeats and each other. */
@@ -91,10 +96,9 @@ async function checkMembers({ name, nodes, processes = [] }: System): Promise<vo
   }
 }
 
-function printWaits(systems: readonly System[], runs: readonly WaitsMs[], unitMs: number): void {
+function printWaits(systems: readonly System[], comparison: Comparison, unitMs: number): void {
   const names = systems.map(({ name }) => name);
-  const rows = [...(runs[0]?.keys() ?? [])].map((title) => {
-    const waitsMs = names.map((_, place) => runs.map((run) => Number(run.get(title)?.[place])));
+  const rows = Object.entries(comparison).map(([title, waitsMs]) => {
     const [own = [], ...others] = waitsMs;
     const ratios = others.map((other) => own.map((ms, run) => ms / Number(other[run])));
     const short = (value: number): string => value.toFixed(2);

@@ -7,6 +7,7 @@ import { readCount, usageError } from "../product/product-options.ts";
 import { consulName } from "../registry/consul-registry.ts";
 import { medianOf } from "../report/median.ts";
 import { printTable } from "../report/print-table.ts";
+import type { Comparison } from "../runs/fresh-runs.ts";
 import { ownName } from "../systems/caucus-system.ts";
 import { withBuild } from "../systems/other-build.ts";
 import { caucusOf, startConsulCluster, startEtcd } from "./clusters.ts";
@@ -48,12 +49,14 @@ interface Result {
   readonly peer: Figure | undefined;
 }
 
-export async function benchWide(args: readonly string[]): Promise<void> {
+/** Resolves with the rows that have a peer of their own. */
+export async function benchWide(args: readonly string[]): Promise<Comparison> {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
   const { seed = `${randomInt(1_000_000)}` } = values;
   const [runs, scale] = [readCount("--runs", values.runs, 100), Number(values.scale)];
   if (!(scale > 0 && scale <= 5))
     throw usageError(`--scale must be a number above 0 and up to 5, not "${values.scale}"`);
+  const comparison: Record<string, number[][]> = {};
   const results = await withContender(values.build, (own) =>
     withContender(values.peer, async (build) => {
       const peers = values.peer === undefined ? await installedPeers() : { build };
@@ -61,7 +64,14 @@ export async function benchWide(args: readonly string[]): Promise<void> {
       const rows = values.rows === undefined ? all : selectRows(all, values.rows);
       const names = [own, ...Object.values(peers)].map(({ name }) => name).join(", ");
       console.log(`${names}; Node.js ${process.versions.node}; --seed ${seed} --scale ${scale}\n`);
-      return resultsOf(rows, await measureRows(rows, runs));
+      const outcomesOf = await measureRows(rows, runs);
+      for (const row of rows) {
+        if (row.peer !== undefined)
+          comparison[nameOf(row)] = [row.own, row.peer].map((side) =>
+            outcomesOf(side, row).map(msOf),
+          );
+      }
+      return resultsOf(rows, outcomesOf);
     }),
   );
   printTable(
@@ -73,6 +83,11 @@ export async function benchWide(args: readonly string[]): Promise<void> {
   if (results.some(hasFailed)) process.exitCode = 1;
   if (values.json !== undefined)
     writeFileSync(values.json, JSON.stringify({ seed, scale, results }, undefined, 2));
+  return comparison;
+}
+
+function msOf(run: Outcome): number {
+  return "ms" in run ? run.ms : Number.NaN;
 }
 
 function withContender<Value>(
@@ -94,7 +109,7 @@ async function installedPeers(): Promise<Pick<Contenders, "etcd" | "consul">> {
 function resultsOf(rows: readonly Row[], outcomesOf: Outcomes): Result[] {
   const figureOf = (side: Side, row: Row): Figure => {
     const runs = outcomesOf(side, row);
-    const times = runs.map((run) => ("ms" in run ? run.ms : Number.NaN));
+    const times = runs.map(msOf);
     return { name: side.name, ms: times.some(Number.isNaN) ? Number.NaN : medianOf(times), runs };
   };
   const fastestOther = (row: Row): Figure | undefined =>

@@ -36,7 +36,7 @@ export const BACKUP_FILE = {
   doc: "A backup, or - for standard input. One made of Caucus with etcdctl snapshot save works too.",
 } as const;
 
-/** More than the longest deletion in docs/performance.md. */
+/** More than the longest deletion in docs/design/deletions.md. */
 const APPLYING_WAIT_MS = 300_000;
 /** Once the wait has begun, it outlasts so long a time without a leader. */
 const ELECTION_WAIT_MS = 30_000;
