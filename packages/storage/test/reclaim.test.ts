@@ -23,9 +23,13 @@ const SMALL_PER_LARGE = 100;
 
 const keyOf = (kind: string, number: number): Buffer => Buffer.from(`${kind}/${10_000 + number}`);
 
-function tableBytes({ database }: DataDirectory, suffix = ".sst"): number {
-  const tables = readdirSync(database).filter((name) => name.endsWith(suffix));
-  return tables.reduce((sum, name) => sum + statSync(join(database, name)).size, 0);
+/** Counts again if a compaction has replaced a file meanwhile. */
+function tableBytes(directory: DataDirectory, suffix = ".sst"): number {
+  const files = readdirSync(directory.database)
+    .filter((name) => name.endsWith(suffix))
+    .map((name) => statSync(join(directory.database, name), { throwIfNoEntry: false }));
+  if (files.includes(undefined)) return tableBytes(directory, suffix);
+  return files.reduce((sum, file) => sum + (file?.size ?? 0), 0);
 }
 
 test(
