@@ -19,7 +19,11 @@ testMutants("watches", [
     "a batch is shared with another position in its revision",
     HUB,
     "comes in parts",
-    node("watch/batch-reader", "from.place}", "0}"),
+    node(
+      "watch/batch-reader",
+      "batchName(feed, from);\n",
+      "batchName(feed, { ...from, place: 0 });\n",
+    ),
   ],
   [
     "a batch ends within a revision, and calls it whole",
