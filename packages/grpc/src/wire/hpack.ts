@@ -15,6 +15,7 @@ const FIELD_OVERHEAD_BYTES = 32;
 const RECENT_BLOCKS = 2;
 /** Larger headers are decoded each time, so that a connection keeps little. */
 const RECENT_BYTES_MAX = 1_024;
+const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 interface Field {
   readonly name: string;
@@ -53,7 +54,7 @@ export class HeaderDecoder {
   readonly #table: Field[] = [];
   #tableBytes = 0;
   #tableBytesMax = TABLE_BYTES_MAX;
-  #bytes: Uint8Array = new Uint8Array(0);
+  #bytes: Uint8Array = NO_BYTES;
   #at = 0;
   /** Blocks that were decoded since the table last changed, the newest first. */
   #recent: { readonly block: Uint8Array; readonly headers: Headers }[] = [];
@@ -78,6 +79,8 @@ export class HeaderDecoder {
       hasRegular ||= !isPseudo;
       if (!isRepeated) headers.set(field.name, field.value);
     }
+    // The block is a view of all that arrived with it.
+    this.#bytes = NO_BYTES;
     if (size > HEADER_BYTES_MAX) return "too large";
     if (!isValid || headers.has("connection")) return "malformed";
     // A block that has changed the table would change it again.
