@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { eventually } from "@caucus/base/testing";
 import { TimeSlices } from "@caucus/node";
-import { gateOf } from "./bulk-reading.ts";
+import { bufferOneChunk, gateOf, withoutReading } from "./bulk-reading.ts";
 
 const FULL = new Uint8Array(64 * 1024);
 
@@ -33,4 +37,31 @@ test("H34: a turn parses five full chunks, the others follow in their order, and
   turn();
   turn();
   assert.deepEqual(parsed.slice(10), [10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 1]);
+});
+
+test("H31: a body that waits for its turn, and then for memory, has about one chunk read", async (t) => {
+  const server = createServer({ pauseOnConnect: true, highWaterMark: 256 * 1024 });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const client = connect((server.address() as AddressInfo).port, "127.0.0.1");
+  const [socket] = await once(server, "connection");
+  t.after(() => [client.destroy(), socket.destroy(), server.close()]);
+  client.write(Buffer.alloc(1_000_000));
+  bufferOneChunk(socket);
+  socket.read(0);
+  await eventually("Node.js stops", () => socket.bytesRead > 0 && !socket._handle.reading);
+  const { bytesRead } = socket;
+  assert.ok(bytesRead <= 80 * 1024, `${bytesRead} bytes`);
+  let grant = (): void => {};
+  const waiting = withoutReading(
+    socket,
+    new Promise((resolve) => {
+      grant = resolve;
+    }),
+  );
+  socket.resume();
+  for (let turn = 0; turn < 5; turn++) await nextTurn();
+  assert.equal(socket.bytesRead, bytesRead);
+  grant();
+  await waiting;
+  await eventually("the rest is read", () => socket.bytesRead === 1_000_000);
 });

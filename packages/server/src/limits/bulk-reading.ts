@@ -3,6 +3,7 @@ import type { TimeSlices } from "@caucus/node";
 
 /** Smaller chunks are parsed at once: nearly all requests without a large body are smaller. */
 const LARGE_CHUNK_BYTES = 4 * 1024;
+const PAUSED_BYTES_MAX = 16 * 1024;
 
 /**
  * H34: connections that bring much data take turns (N65). Otherwise one turn of the event loop would
@@ -70,8 +71,13 @@ export function gateOf(
   };
 }
 
+/** H31: a paused socket stops reading after one full chunk. From Node.js 22 on, it would take two, and so would its request. */
+export function bufferOneChunk(socket: Socket): void {
+  Reflect.get(socket, "_readableState").highWaterMark = PAUSED_BYTES_MAX;
+}
+
 interface Handle {
-  readonly reading?: boolean;
+  reading?: boolean;
   readStart(): void;
   readStop(): void;
 }
@@ -82,7 +88,10 @@ interface Handle {
  */
 export function withoutReading(socket: Socket, waiting: Promise<void>): Promise<void> {
   const handle = (): Handle | undefined => Reflect.get(socket, "_handle") ?? undefined;
-  handle()?.readStop();
+  const stopped = handle();
+  stopped?.readStop();
+  // If Node.js had stopped by itself, it would otherwise begin again as soon as the socket's buffer is parsed.
+  if (stopped !== undefined) stopped.reading = true;
   // If Node.js has stopped reading meanwhile, it also decides when to go on.
   return waiting.finally(() => handle()?.reading === true && handle()?.readStart());
 }

@@ -9,6 +9,7 @@ import { type Address, formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import type { AccessControl, TimeSlices } from "@caucus/node";
 import { beginsTls, CLUSTER_SERVER_NAME, identityOf, type NodeSecurity } from "@caucus/security";
+import { bufferOneChunk } from "./bulk-reading.ts";
 import { CertificateDrain } from "./certificate-drain.ts";
 import type { Connections } from "./connections.ts";
 import { HandshakeGate } from "./handshake-gate.ts";
@@ -84,6 +85,7 @@ export class Listener {
       socket.destroy();
       return;
     }
+    bufferOneChunk(socket);
     connections.arrived(socket);
     sniff(socket, sniffTimeoutMs, (isHttp2, firstBytes, handOver) => {
       const newcomer = { socket, firstBytes, isHttp2 };
