@@ -113,7 +113,27 @@ async function assertWorks(t: TestContext, folder: string, caucus: string) {
   const [port = 0] = await freePorts(1);
   const traced = await run(folder, process.execPath, ...bundleTrace(caucus, "traced", port));
   assert.deepEqual(bundlesIn(traced), ["node", "writer"]);
+  if (process.platform === "linux") await assertGuardFindsLibc(folder, caucus);
   await assertClusterRuns(t, folder, caucus);
+}
+
+/** A node that could not load koffi would run all the same, and only need more memory. */
+async function assertGuardFindsLibc(folder: string, caucus: string) {
+  const exitOnceLoaded = `setInterval(() => {
+    if (process.getBuiltinModule("fs").readFileSync("/proc/self/maps").includes("koffi")) process.exit(0);
+  }, 50).unref(); setTimeout(() => process.exit(1), 60_000).unref();`;
+  const preload = `--import=data:text/javascript,${encodeURIComponent(exitOnceLoaded)}`;
+  const [port] = await freePorts(1);
+  const flags = ["--id", "1", "--bootstrap", "--storage", "memory", "--memory-mb", "512"];
+  await run(
+    folder,
+    process.execPath,
+    preload,
+    caucus,
+    "node",
+    `--listen=127.0.0.1:${port}`,
+    ...flags,
+  );
 }
 
 async function assertClusterRuns(t: TestContext, folder: string, caucus: string) {

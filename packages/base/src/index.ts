@@ -38,6 +38,8 @@ export {
 } from "./logger.ts";
 export { noteLag, takeLags } from "./loop-lag.ts";
 export {
+  Ceiling,
+  grantedOf,
   guarded,
   lastingRequestsMax,
   noteLargeMessage,
@@ -46,6 +48,7 @@ export {
   setMemoryShare,
   takeLargeMessages,
   wholeResponseBytesMax,
+  wholeResponseBytesNow,
 } from "./memory-pressure.ts";
 export {
   extraCacheBytes,

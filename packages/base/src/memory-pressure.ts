@@ -4,6 +4,7 @@ import { FULL_MEMORY_MB, MEMORY, MEMORY_MB_MIN } from "./memory-sizes.ts";
 const MIB = 1_024 * 1_024;
 
 let share = 1;
+let freeBytes: number = Number.POSITIVE_INFINITY;
 let hasSeenLarge = false;
 const caches = new Set<() => void>();
 
@@ -30,17 +31,46 @@ export function takeLargeMessages(): boolean {
   return seen;
 }
 
-/** From 0 to 1. */
-export function setMemoryShare(next: number): void {
+/** From 0 to 1. `free` is what the process can still take, in bytes. */
+export function setMemoryShare(next: number, free: number = Number.POSITIVE_INFINITY): void {
+  freeBytes = free;
   const hasFallen = next < share;
   share = next;
   if (hasFallen) for (const shrink of caches) shrink();
+}
+
+/** H261: how much of a limit is granted now to what was not open before. */
+export function grantedOf(limit: number): number {
+  if (share > 0) return limit;
+  return Math.ceil(limit / (freeBytes >= MEMORY.sum / 8 ? 4 : 32));
+}
+
+/**
+ * H261: a node that is nearly full takes no more of something than it had before, or than it grants now. It takes no
+ * fewer, because a client of Consul loses its lock when its next blocking query fails.
+ */
+export class Ceiling {
+  /** About the most that were open of late. Many end together, and then come again. */
+  #recent = 0;
+
+  /** The limit for one more, while so many are `open`. */
+  forNext(open: number, limit: number): number {
+    const granted = grantedOf(limit);
+    if (open < granted) this.#recent = Math.max(open + 1, this.#recent - (share > 0 ? 1 : 0));
+    return Math.min(limit, Math.max(granted, this.#recent));
+  }
 }
 
 /** H261: of a response that can't be streamed. With its records and garbage, it takes up to four times as much. */
 export function wholeResponseBytesMax(): number {
   if (MEMORY.sum === 0) return Number.POSITIVE_INFINITY;
   return Math.floor(32 + Math.max(0, MEMORY.sum / 1_000_000 - MEMORY_MB_MIN.member) / 4) * MIB;
+}
+
+/** H261: what fits now of such a response. It is never less than a quarter of the limit. */
+export function wholeResponseBytesNow(): number {
+  const max = wholeResponseBytesMax();
+  return share > 0 ? max : Math.max(max / 4, Math.floor(freeBytes / 4));
 }
 
 /** H261: for a port whose connections carry many calls. Streams leave a third of them to other calls. */

@@ -1,7 +1,7 @@
 /**
  * `npm run stage [-- --engines] [--target DIR]`: writes dist/, which is Caucus as one package. It has a node_modules
  * of its own, with the workspaces, which npm would not install, and with their libraries at the
- * versions that are tested. The storage engines depend on the platform, so npm fetches those.
+ * versions that are tested. The storage engines and koffi depend on the platform, so npm fetches those.
  */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join, relative } from "node:path";

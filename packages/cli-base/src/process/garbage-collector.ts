@@ -1,5 +1,6 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 import {
+  guarded,
   MEMORY,
   MEMORY_MB_MIN,
   memorySizes,
@@ -47,8 +48,9 @@ export function limitYoungGeneration(nodeOptions: string | undefined, ended: Abo
   const adjust = (): void => {
     const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");
     const halfBytes = (young?.space_used_size ?? 0) + (young?.space_available_size ?? 0);
-    // It shrinks when the node is idle, and must then be allowed to grow again.
-    const wanted = 4 * halfBytes <= MEMORY.youngGeneration ? 2 : 1;
+    // It shrinks when the node is idle or nearly full, and must then be allowed to grow again.
+    const bytesMax = MEMORY.youngGeneration / (guarded(1) === 0 ? 4 : 1);
+    const wanted = 4 * halfBytes <= bytesMax ? 2 : 1;
     if (wanted !== factor) setFlagsFromString(`--semi-space-growth-factor=${wanted}`);
     factor = wanted;
   };

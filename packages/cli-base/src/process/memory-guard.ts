@@ -2,15 +2,26 @@
 import { existsSync, readFileSync } from "node:fs";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { decodeText, MEMORY, setMemoryShare, takeLargeMessages } from "@caucus/base";
+import {
+  decodeText,
+  FULL_MEMORY_MB,
+  MEMORY,
+  setMemoryShare,
+  takeLargeMessages,
+} from "@caucus/base";
+import { Allocator } from "./allocator.ts";
 import { tuneCollector } from "./garbage-collector.ts";
+import { limitSendQueues } from "./send-queues.ts";
 
 const STATUS = "/proc/self/status";
 /** The resident pages of Node.js and of the libraries. */
 const PROGRAM_BYTES = 64_000_000;
-/** Parts of the rest of the limit. The share falls in steps between the first two, and is 0 from the last. */
-const [FIRST_MARK, SECOND_MARK, LAST_MARK] = [0.45, 0.65, 0.85];
-/** The allocator may keep a process above the second mark for good, so it has one step left there. */
+/**
+ * Parts of the rest of the limit. The share falls in steps between the first two, and is 0 from the last. What was
+ * admitted before that still adds up to 70 MB.
+ */
+const [FIRST_MARK, SECOND_MARK, LAST_MARK] = [0.45, 0.65, 0.75];
+/** Its data may keep a process above the second mark for good, so it has one step left there. */
 const STEPS = 8;
 
 /** A process hardly grows faster, so the next look can wait until the first mark could be reached. */
@@ -26,6 +37,8 @@ const GARBAGE_BYTES = 20_000_000;
  * thorough collection gives them back, which takes about three times as long.
  */
 const FREE_PAGES_BYTES = 30_000_000;
+/** That collection also shrinks the young generation and packs the rest. At the last mark, it runs once this much is to gain. */
+const SPARE_BYTES = 50_000_000;
 /** Such a collection stops the process, so a larger heap is left to V8. */
 const COLLECTED_HEAP_BYTES_MAX = 200_000_000;
 
@@ -43,24 +56,27 @@ export function shareAt(
 /** Until `ended`. Only Linux tells anonymous memory from the mapped files of LMDB, which it can take back. */
 export function guardMemory(limitBytes: number, ended: AbortSignal): void {
   if (!existsSync(STATUS)) return;
-  const collector = new Collector();
+  if (limitBytes < FULL_MEMORY_MB * 1_000_000) limitSendQueues(ended);
+  const [collector, allocator] = [new Collector(), new Allocator()];
   let [share, collectorShare, urgentUntilMs] = [1, 1, 0];
   let timer: NodeJS.Timeout;
-  const apply = (next: number, isUrgent: boolean): void => {
+  const apply = (next: number, isUrgent: boolean, freeBytes?: number): void => {
     share = next;
-    setMemoryShare(share);
+    setMemoryShare(share, freeBytes);
+    allocator.setThrifty(share < 1);
     const wanted = isUrgent ? share : 1;
     if (wanted !== collectorShare) tuneCollector(wanted);
     collectorShare = wanted;
   };
   const look = (): void => {
-    // Collecting takes at most a fifth of the time, or half of it at the last mark.
-    if (share < 1) collector.collectIfDue(share > 0 ? 4 : 1, collectorShare < 1);
+    if (share < 1) collector.collectIfDue(share === 0, collectorShare < 1);
     const [usedBytes, nowMs] = [anonymousBytes(), performance.now()];
+    // Trimming takes at most a twentieth of the time, or a fifth at the last mark.
+    if (share < 1) allocator.trimIfDue(share > 0 ? 19 : 4, usedBytes);
     if (takeLargeMessages()) urgentUntilMs = nowMs + URGENT_MS;
     const next = shareAt(usedBytes, limitBytes);
     const isUrgent = next === 0 || nowMs < urgentUntilMs;
-    apply(next, isUrgent);
+    apply(next, isUrgent, limitBytes - PROGRAM_BYTES - usedBytes);
     const freeMs = (FIRST_MARK * (limitBytes - PROGRAM_BYTES) - usedBytes) / BYTES_PER_MS;
     const leastMs = isUrgent ? URGENT_LOOK_MS : LOOK_MS_MIN;
     timer = setTimeout(look, Math.max(leastMs, Math.min(freeMs, LOOK_MS_MAX))).unref();
@@ -86,34 +102,37 @@ class Collector {
   #heapPeakBytes = 0;
   #nextMs = 0;
 
-  /** The next collection waits `restFactor` times as long as this one has taken. */
-  collectIfDue(restFactor: number, isUrgent: boolean): void {
+  /** Collecting takes at most a fifth of the time, or half of it at the last mark. */
+  collectIfDue(isAtLastMark: boolean, isUrgent: boolean): void {
     const beganMs = performance.now();
     if (beganMs < this.#nextMs) return;
-    const { buffers, heap, pages } = heldBytes();
+    const { buffers, heap, pages, spare } = heldBytes();
     this.#keptBytes = Math.min(this.#keptBytes, heap + buffers);
     this.#heapPeakBytes = Math.max(this.#heapPeakBytes, pages);
     const hasGarbage = isUrgent && heap + buffers >= this.#keptBytes + GARBAGE_BYTES;
     const hasShrunk = pages <= this.#heapPeakBytes - FREE_PAGES_BYTES;
-    if (!(hasGarbage || hasShrunk) || heap > COLLECTED_HEAP_BYTES_MAX) return;
+    const isThorough = hasShrunk || (isAtLastMark && spare >= SPARE_BYTES);
+    if (!(hasGarbage || isThorough) || heap > COLLECTED_HEAP_BYTES_MAX) return;
     if (this.#collect === undefined) setFlagsFromString("--expose-gc");
     this.#collect ??= runInNewContext("gc") as Collect;
-    if (hasShrunk) {
+    if (isThorough) {
       this.#collect({ type: "major", flavor: "last-resort" });
       this.#heapPeakBytes = 0;
     } else this.#collect();
     this.#keptBytes = heap + buffers;
     const endedMs = performance.now();
-    this.#nextMs = endedMs + restFactor * (endedMs - beganMs);
+    this.#nextMs = endedMs + (isAtLastMark ? 1 : 4) * (endedMs - beganMs);
   }
 }
 
-/** Without the young generation, which has a fixed size, and which small requests fill all the time. */
-function heldBytes(): Readonly<Record<"heap" | "pages" | "buffers", number>> {
+/** The young generation, which small requests fill all the time, counts only as `spare`. */
+function heldBytes(): Readonly<Record<"heap" | "pages" | "spare" | "buffers", number>> {
   const { external_memory, total_physical_size, used_heap_size } = getHeapStatistics();
   const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+  const heap = used_heap_size - (young?.space_used_size ?? 0);
   return {
-    heap: used_heap_size - (young?.space_used_size ?? 0),
+    heap,
+    spare: total_physical_size - heap,
     pages: total_physical_size - (young?.physical_space_size ?? 0),
     buffers: external_memory,
   };
