@@ -72,15 +72,15 @@ test(
       await eventually("all places are taken", async () => {
         const streams = Array.from({ length: 200 }, () => watcher.watch("idle/", revision));
         opened += (await Promise.allSettled(streams)).filter((each) => "value" in each).length;
-        return opened >= 1_024;
+        return opened >= 128;
       });
-      assert.equal(opened, 1_024);
+      assert.equal(opened, 128);
       for (const [to, WayClient] of WAYS.filter(([to]) => to !== "agent")) {
         const client = new WayClient(ports[to], "127.0.0.1");
         await assert.rejects(
           client.watch("idle/", revision).finally(() => client.close()),
           (error: Error) =>
-            error instanceof Refusal && /1024 streams and waiting/.test(error.message),
+            error instanceof Refusal && /128 streams and waiting/.test(error.message),
           WayClient.name,
         );
       }

@@ -5,7 +5,7 @@ export interface Occupant {
   destroy(): unknown;
 }
 
-export interface RoomOptions {
+export interface RoomOptions<T> {
   /** Maximum number of connections. */
   readonly max: number;
   /**
@@ -15,6 +15,8 @@ export interface RoomOptions {
   readonly quietMs: number;
   /** Monotonic time. */
   readonly nowMs: () => number;
+  /** Whether bytes have arrived that wait for this process. Such a connection is not idle. */
+  readonly hasUnread?: (occupant: T) => boolean;
 }
 
 export interface RoomCounts {
@@ -44,6 +46,7 @@ interface Place<T> {
 export class ConnectionRoom<T extends Occupant> {
   readonly #quietMs: number;
   readonly #nowMs: () => number;
+  readonly #hasUnread: (occupant: T) => boolean;
   readonly #places: Map<T, Place<T>> = new Map();
   /** The connections that have been idle for the longest and for the shortest time. */
   #oldest: Place<T> | undefined;
@@ -53,11 +56,12 @@ export class ConnectionRoom<T extends Occupant> {
   #evicted = 0;
   #refused = 0;
 
-  constructor({ max, nowMs, quietMs }: RoomOptions) {
+  constructor({ hasUnread = () => false, max, nowMs, quietMs }: RoomOptions<T>) {
     assert(Number.isSafeInteger(max) && max > 0, `max must be a positive integer, not ${max}`);
     this.#max = max;
     this.#nowMs = nowMs;
     this.#quietMs = quietMs;
+    this.#hasUnread = hasUnread;
   }
 
   get size(): number {
@@ -143,11 +147,12 @@ export class ConnectionRoom<T extends Occupant> {
 
   /**
    * Time since the connection entered, was last heard from, or finished its last exchange. 0 during
-   * an exchange; Infinity if the connection is not in this room.
+   * an exchange or with unread bytes; Infinity if the connection is not in this room.
    */
   silentMs(occupant: T): number {
-    const { idleSinceMs = Number.NEGATIVE_INFINITY, open = 0 } = this.#places.get(occupant) ?? {};
-    return open > 0 ? 0 : this.#nowMs() - idleSinceMs;
+    const place = this.#places.get(occupant);
+    if (place === undefined) return Number.POSITIVE_INFINITY;
+    return place.open > 0 || this.#hasUnread(occupant) ? 0 : this.#nowMs() - place.idleSinceMs;
   }
 
   /**
@@ -186,8 +191,8 @@ export class ConnectionRoom<T extends Occupant> {
 
   *#evictable(): Generator<T> {
     for (let idle = this.#oldest; idle !== undefined; idle = idle.newer) {
-      if (this.silentMs(idle.occupant) < this.#quietMs) break;
-      yield idle.occupant;
+      if (this.#nowMs() - idle.idleSinceMs < this.#quietMs) break;
+      if (!this.#hasUnread(idle.occupant)) yield idle.occupant;
     }
     yield* this.#preemptible;
   }

@@ -59,15 +59,18 @@ export class OpenFilesWatch {
     this.#used =
       open - clients.open - undecided.open - strangers - (etcd?.connections.counts().open ?? 0);
     const shares = connectionShares(filesMax, this.#used);
-    const places = Math.min(clientsMax, Math.ceil(shares.clients / (etcd === undefined ? 1 : 2)));
+    const ports = etcd === undefined ? 1 : 2;
+    const places = Math.min(clientsMax, Math.ceil(shares.clients / ports));
     const isLow = places < clientsMax;
     // The port of etcd also needs files for connections whose protocol it does not know yet.
     const ofEtcd = isLow ? Math.ceil((8 * places) / 9) : places;
-    etcd?.connections.setMax(ofEtcd, Math.max(Math.ceil(ofEtcd / 8), shares.clients - 2 * places));
+    // The ports share the files that their clients can't use, for crowds of new connections.
+    const spare = Math.max(0, Math.floor(shares.clients / ports) - places);
+    etcd?.connections.setMax(ofEtcd, Math.max(Math.ceil(ofEtcd / 8), spare));
     node?.connections.setStrangersMax(shares.others);
     http.connections.setMax({
       clients: places,
-      newcomers: shares.others,
+      newcomers: shares.others + spare,
       fleet: Math.max(1, Math.floor(FLEET_SHARE * (shares.clients + (fleet?.open ?? 0)))),
       limit: isLow ? filesLimit(filesMax) : "connections_max",
     });

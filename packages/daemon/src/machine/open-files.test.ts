@@ -20,6 +20,31 @@ describe("N69: open files", () => {
     assert.equal(tableFilesLimit().max, Number.POSITIVE_INFINITY);
   });
 
+  it("that clients can't use are left to new connections, on both ports", async () => {
+    const room = { open: 0, max: 1, evicted: 0, refused: 0 };
+    const newcomers: number[] = [];
+    const watch = new OpenFilesWatch({
+      filesMax: 20_000,
+      clientsMax: 1_024,
+      node: undefined,
+      logger: silentLogger,
+      etcd: {
+        connections: { counts: () => room, setMax: (_, max = 0) => void newcomers.push(max) },
+      },
+      http: {
+        connections: {
+          counts: () => ({ http: room, undecided: room, watching: room, health: room }),
+          cut: () => assert.fail(),
+          setMax: (limits) => void newcomers.push(limits.newcomers),
+        },
+      },
+    });
+    await watch.look();
+    watch.stop();
+    const [ofEtcd = 0, ofHttp = 0] = newcomers;
+    assert.ok(ofEtcd > 7_000 && ofHttp > 7_000 && ofEtcd + ofHttp < 16_000, `${newcomers}`);
+  });
+
   it("are taken from clients before there are none, and people are told", async () => {
     const told: unknown[] = [];
     const room = { open: 3, max: 9, evicted: 0, refused: 0 };

@@ -88,6 +88,8 @@ export interface Taken {
 export interface WatchSink {
   /** H104: the watch ends when a user needs its slot. */
   readonly isOfStranger?: boolean;
+  /** H261: it keeps its slot, unlike a wait, which must get one again even while memory is nearly full. */
+  readonly isStream?: boolean;
   tell(message: WatchMessage): SinkState;
   /**
    * Like `tell` for several whole revisions. Watches that are equally far get the same array. If this

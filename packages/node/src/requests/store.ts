@@ -407,6 +407,7 @@ function authorizedWatch(
   try {
     watch = open(request, {
       isOfStranger: !authorizer.isUser,
+      isStream: sink.isStream === true,
       tell: (message) => (hold.stands() ? tell(message) : "declined"),
       tellJoined: (messages) =>
         parts === undefined && hold.stands() ? sink.tellJoined?.(messages) : undefined,

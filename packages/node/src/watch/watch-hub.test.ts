@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, setMemoryShare } from "@caucus/base";
 import type { Command, StateReader } from "@caucus/kv";
 import { MemoryKeyValues } from "../../testing/index.ts";
 import type {
@@ -39,11 +39,12 @@ class Bench {
     watchesMax: 3,
   });
 
-  open(request: Partial<WatchRequest> = {}, isOfStranger = false): Client {
+  open(request: Partial<WatchRequest> = {}, isOfStranger = false, isStream = true): Client {
     const messages: WatchMessage[] = [];
     const ends: WatchEnd[] = [];
     const sink = {
       isOfStranger,
+      isStream,
       tell(message: WatchMessage): SinkState {
         if (client.answer !== "declined") messages.push(message);
         return client.answer;
@@ -234,6 +235,20 @@ test("N78: too many watches are refused", () => {
   const [first] = [bench.open(), bench.open(), bench.open()];
   assert.throws(() => bench.open(), /3 watches are already open/);
   first?.watch.close();
+  bench.open();
+});
+
+test("H261: a node that is nearly full takes as many streamed watches as it had, and any wait", (t) => {
+  t.after(() => setMemoryShare(1));
+  const bench = new Bench();
+  const before = [bench.open(), bench.open()];
+  setMemoryShare(0);
+  for (const { watch } of before) watch.close();
+  bench.open();
+  bench.open();
+  assert.throws(() => bench.open(), /2 watches are already open, and .* memory_mb/);
+  bench.open({}, false, false).watch.close();
+  setMemoryShare(1);
   bench.open();
 });
 

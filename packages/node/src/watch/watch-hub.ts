@@ -11,7 +11,7 @@
  * N78: watches share a small part of the node's time. One whose client does not read costs nothing.
  */
 
-import { CaucusError } from "@caucus/base";
+import { CaucusError, Ceiling } from "@caucus/base";
 import {
   compareBytes,
   currentRevision,
@@ -65,6 +65,7 @@ export interface WatchHubParts {
 }
 
 export class WatchHub {
+  readonly #ceiling = new Ceiling();
   readonly #parts: WatchHubParts;
   readonly #tail: TailReader;
   readonly #open = new Set<OpenWatch>();
@@ -118,8 +119,10 @@ export class WatchHub {
   open(request: WatchRequest, sink: WatchSink): KeyWatch {
     const { nowMs, state, watchesMax } = this.#parts;
     if (this.#error !== undefined) throw this.#error;
-    if (this.#open.size >= watchesMax) {
-      const error = CaucusError.overloaded(`${watchesMax} watches are already open`);
+    const max = sink.isStream ? this.#ceiling.forNext(this.#open.size, watchesMax) : watchesMax;
+    if (this.#open.size >= max) {
+      const why = max < watchesMax ? ", and this node is near its limit of memory_mb" : "";
+      const error = CaucusError.overloaded(`${max} watches are already open${why}`);
       const [oldest] = this.#ofStrangers;
       if (oldest === undefined || sink.isOfStranger === true) throw error;
       this.#close(oldest, { kind: "failed", error });

@@ -1,4 +1,4 @@
-import { CaucusError, guarded, lastingRequestsMax } from "@caucus/base";
+import { CaucusError, Ceiling, lastingRequestsMax } from "@caucus/base";
 import { type Caller, type MemberApi, type Standing, standingOf } from "@caucus/node";
 import type { Auditor } from "../audit/auditor.ts";
 import type { RequestContext } from "../context/request-context.ts";
@@ -51,8 +51,7 @@ export class Admission {
   readonly #parts: AdmissionParts;
   readonly #log: RequestLog;
   #refused = 0;
-  /** About the most that were open of late. Many end together, and then come again. */
-  #lastingBefore = 0;
+  readonly #lastingCeiling = new Ceiling();
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
@@ -238,19 +237,12 @@ export class Admission {
     }
   }
 
-  /**
-   * H261: a node that is nearly full takes no more of them than it had before, or than a quarter of its limit.
-   * It takes no fewer, because a client of Consul loses its lock when its next blocking query fails.
-   */
   #limitLasting(open: number): void {
-    const full = lastingRequestsMax();
-    const isNearlyFull = guarded(1) === 0;
-    const max = isNearlyFull ? Math.max(full / 4, this.#lastingBefore) : full;
+    const max = this.#lastingCeiling.forNext(open, lastingRequestsMax());
     if (open >= max) {
       const limit = `${max} streams and waiting requests may be open now with this node's memory_mb; use another node, or give this one more memory`;
       throw this.#overloaded(limit, "memory_limit");
     }
-    if (!isNearlyFull) this.#lastingBefore = Math.max(open + 1, this.#lastingBefore - 1);
   }
 
   #overloaded(limit: string, reason?: "memory_limit"): CaucusError {

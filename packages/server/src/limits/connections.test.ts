@@ -45,6 +45,26 @@ test("H36: one client can't hold all connections, however busy they are", () => 
   assert.deepEqual(connections.counts().http, { open: 16, max: 16, evicted: 1, refused: 7 });
 });
 
+test("H35: a connection whose request waits to be parsed is not idle", () => {
+  let nowMs = 0;
+  const connections = new Connections(2, () => nowMs);
+  const cut: string[] = [];
+  const connect = (name: string, readableLength: number) => {
+    const socket = Object.assign(new FakeSocket(name), { readableLength }) as unknown as Socket;
+    socket.once("close", () => cut.push(name));
+    connections.arrived(socket);
+    return { socket, refusal: connections.admit(socket, false) };
+  };
+  const waiting = connect("192.0.2.1", 65_536);
+  connect("192.0.2.2", 0);
+  nowMs += 500;
+  assert.equal(connections.isQuiet(waiting.socket), false);
+  assert.equal(connect("192.0.2.3", 65_536).refusal, undefined);
+  nowMs += 500;
+  assert.match(connect("192.0.2.4", 0).refusal ?? "", /^all 2 client connections are in use/);
+  assert.deepEqual(cut, ["192.0.2.2"]);
+});
+
 test("H263: a newcomer replaces one that was refused, then a silent one, and never one that waits", () => {
   const connections = new Connections(1, () => 0);
   connections.setMax({ clients: 1, newcomers: 2, limit: "connections_max" });
@@ -66,6 +86,20 @@ test("H263: a newcomer replaces one that was refused, then a silent one, and nev
   assert.deepEqual(cut, ["refused", "silent"]);
   connections.hasTurn(waiting);
   assert.deepEqual([connections.admit(waiting, false), connections.isBehind], [undefined, false]);
+});
+
+test("H263: thousands may connect before they write, and fewer while memory is nearly full", (t) => {
+  t.after(() => setMemoryShare(1));
+  const connections = new Connections(1_024, () => 0);
+  connections.setMax({ clients: 1_024, newcomers: 100_000, limit: "connections_max" });
+  const openAfter = (count: number): number => {
+    for (let at = 0; at < count; at++)
+      connections.arrived(new FakeSocket("192.0.2.1") as unknown as Socket);
+    return connections.counts().undecided.open;
+  };
+  assert.deepEqual([openAfter(6_000), openAfter(6_000)], [6_000, 10_240]);
+  setMemoryShare(0);
+  assert.equal(openAfter(1), 4_096);
 });
 
 test("H261: a node that is nearly full takes a further connection only in place of an idle one", (t) => {

@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import { ConnectionRoom, guarded, type RoomCounts } from "@caucus/base";
+import { ConnectionRoom, grantedOf, guarded, type RoomCounts } from "@caucus/base";
 import type { Standing } from "@caucus/node";
 import { ClientShares } from "./client-shares.ts";
 
@@ -14,7 +14,7 @@ import { ClientShares } from "./client-shares.ts";
  */
 const NEWCOMERS_MAX = 1_024;
 
-/** H265: so many newcomers may wait for their TLS handshake without being replaced, if there are files for them. */
+/** H265: so many more newcomers may be silent or wait for their TLS handshake, if there are files for them. */
 const WAITING_MAX = 8_192;
 
 /**
@@ -73,7 +73,9 @@ export class Connections {
   constructor(clientsMax: number, nowMs: () => number = () => performance.now()) {
     this.#limits = { clients: clientsMax, newcomers: NEWCOMERS_MAX, limit: "connections_max" };
     this.#newcomers = new ConnectionRoom({ max: NEWCOMERS_MAX, quietMs: 0, nowMs });
-    this.#clients = new ConnectionRoom({ max: clientsMax, quietMs: QUIET_MS, nowMs });
+    // H35: a large request waits for its turn before it is parsed, and so before it counts as open.
+    const hasUnread = (socket: Socket): boolean => socket.readableLength > 0;
+    this.#clients = new ConnectionRoom({ max: clientsMax, quietMs: QUIET_MS, nowMs, hasUnread });
     this.strangers = new ConnectionRoom({ max: strangersMax(clientsMax), quietMs: 0, nowMs });
     this.agents = new ConnectionRoom({ max: Math.ceil(clientsMax / 2), quietMs: QUIET_MS, nowMs });
     this.#fleet = new ConnectionRoom({ max: FLEET_MAX, quietMs: QUIET_MS, nowMs });
@@ -123,7 +125,7 @@ export class Connections {
 
   setMax(limits: ConnectionLimits): void {
     this.#limits = { ...limits, newcomers: Math.min(limits.newcomers, NEWCOMERS_MAX) };
-    this.#waitingMax = Math.max(1, Math.min(limits.newcomers - NEWCOMERS_MAX, WAITING_MAX));
+    this.#waitingMax = Math.max(0, Math.min(limits.newcomers - NEWCOMERS_MAX, WAITING_MAX));
     this.#clients.setMax(limits.clients);
     this.agents.setMax(Math.ceil(limits.clients / 2));
     this.#fleet.setMax(Math.min(limits.fleet ?? FLEET_MAX, FLEET_MAX));
@@ -151,7 +153,11 @@ export class Connections {
   }
 
   get waitingMax(): number {
-    return this.#waitingMax;
+    return Math.max(1, this.#furtherMax);
+  }
+
+  get #furtherMax(): number {
+    return Math.min(this.#waitingMax, guarded(1) === 0 ? WAITING_MAX / 4 : WAITING_MAX);
   }
 
   /** Whether newcomers exceed their limit because some wait for their turn, which must then come soon. */
@@ -202,10 +208,9 @@ export class Connections {
    * stays a newcomer, and the caller must close it.
    */
   admit(socket: Socket, isVital: boolean): string | undefined {
-    // H261: a node that is nearly full takes no more than it has, or than a quarter of its limit.
+    // H261: a node that is nearly full takes no more than it has, or than it grants now.
     const { clients } = this.#limits;
-    const held = Math.min(clients, Math.max(this.#clients.size, Math.ceil(clients / 4)));
-    this.#clients.setMax(guarded(1) === 0 ? held : clients);
+    this.#clients.setMax(Math.min(clients, Math.max(this.#clients.size, grantedOf(clients))));
     if (this.#shares.enter(socket) || (isVital && this.#watching.enter(socket))) {
       this.#newcomers.leave(socket);
       return undefined;
@@ -288,7 +293,8 @@ export class Connections {
   }
 
   #makeRoomForNewcomers(): void {
-    this.#newcomers.setMax(this.#newcomersMax + this.#waiting.size);
+    // A program may open thousands of connections before it writes to the first.
+    this.#newcomers.setMax(this.#newcomersMax + Math.max(this.#furtherMax, this.#waiting.size));
   }
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, memorySizes, setMemory, setMemoryShare } from "@caucus/base";
 import { contextOf, newServer } from "../../test/contexts.ts";
 import { VIEW_BYTES } from "../memory/budgets.ts";
 import { type Built, LongResponses, type ResponsePlan } from "./long-responses.ts";
@@ -166,6 +166,26 @@ test("H43: a response whose permission ends frees its memory, although its clien
   context.end(new CaucusError("unauthenticated", "revoked"));
   assert.equal(heldMib(), 0);
   await assert.rejects(parts.next(), /revoked/);
+});
+
+test("H261: a node that is nearly full begins a response that can't be streamed only if it fits, and finishes it", async (t) => {
+  t.after(() => [setMemory(memorySizes()), setMemoryShare(1)]);
+  setMemory(memorySizes(512));
+  const growing = (fullAfterMib: number, endMib: number, freeMib = 0) =>
+    setUp().ask(0, {
+      async build(memory) {
+        for (let mib = 1; mib <= endMib; mib++) {
+          setMemoryShare(mib > fullAfterMib ? 0 : 1, freeMib * MIB);
+          memory.require(mib * MIB);
+        }
+        return { revision: 1, pieces: [BYTES] };
+      },
+    }).response;
+  await growing(0, 8);
+  await growing(9, 32);
+  await growing(0, 20, 80);
+  await assert.rejects(growing(0, 21, 80), { code: "overloaded" });
+  await assert.rejects(growing(0, 9), { code: "overloaded", message: /8388608 bytes while/ });
 });
 
 test("H43: responses that can't be streamed grow one at a time, also in the smallest budget", async () => {

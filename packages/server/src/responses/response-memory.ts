@@ -1,4 +1,4 @@
-import { CaucusError, wholeResponseBytesMax } from "@caucus/base";
+import { CaucusError, wholeResponseBytesMax, wholeResponseBytesNow } from "@caucus/base";
 import type { RequestContext } from "../context/request-context.ts";
 import { SLOT_BYTES, VIEW_BYTES } from "../memory/budgets.ts";
 import type { Reservation } from "../memory/reservation.ts";
@@ -43,6 +43,11 @@ function tooLarge(): CaucusError {
   return new CaucusError("invalid_argument", message, { reason: "memory_limit" });
 }
 
+function tooLargeNow(bytesMax: number): CaucusError {
+  const limit = `a response that can't be streamed can have at most ${bytesMax} bytes while this node is near its limit of memory_mb; ask for less, or give the node more memory`;
+  return CaucusError.overloaded(limit, { reason: "memory_limit" });
+}
+
 /**
  * The memory in which one request builds and sends a long response. A build never waits for memory that
  * clients hold: it fails with a `shortage`, and runs again once that is reserved.
@@ -61,6 +66,7 @@ export class ResponseMemory {
   readonly #releases: (() => void)[] = [];
   /** Of the pieces that are unsent, and of the page that is being read. */
   #bytes = 0;
+  #wholeBytesMax: number = Number.POSITIVE_INFINITY;
   #pageBytes = 0;
   #isExclusive = false;
   #isStreamed = false;
@@ -95,11 +101,14 @@ export class ResponseMemory {
   /**
    * For a response that stays whole, and has so many bytes by now. It reserves ahead in large steps, so
    * that few builds are dropped.
-   * @throws a shortage, or CaucusError `invalid_argument` if it can never fit
+   * @throws a shortage, or CaucusError `invalid_argument` if it can never fit, or `overloaded` if not now
    */
   require(bytes: number): void {
     this.context.check();
     if (bytes > wholeResponseBytesMax()) throw tooLarge();
+    // H261: asked only while it is small, or it would be refused for the memory that it has taken itself.
+    if (this.#bytes <= SHARED_BYTES_MAX) this.#wholeBytesMax = wholeResponseBytesNow();
+    if (bytes > this.#wholeBytesMax) throw tooLargeNow(this.#wholeBytesMax);
     this.#bytes = bytes;
     if (this.#isExclusive) this.count(Math.max(bytes, PAGE_BYTES));
     if (bytes <= this.context.entrance.uncountedBytes || this.tryCover(bytes)) return;

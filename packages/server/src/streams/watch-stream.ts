@@ -49,6 +49,7 @@ export interface WatchMeter {
  * and one message.
  */
 export class WatchStream implements WatchSink {
+  readonly isStream = true;
   readonly watch: KeyWatch;
   readonly #large: LargeMessages;
   readonly #outlet: WatchOutlet;
