@@ -89,6 +89,48 @@ test("a backup needs its right, is audited, and holds neither the secret nor a t
   assert.equal(statSync(at("good")).mode & 0o777, 0o600);
 });
 
+test("H179: a backup counts only once the command has saved it", async (t) => {
+  const other = await ProcessCluster.start({ size: 1 });
+  t.after(() => other.stop());
+  const endpoint = other.node(1).apiAddress;
+  const run = (...argv: string[]): Promise<Ran> => runCommand([...argv, "--endpoint", endpoint]);
+  const countedAtMs = async (): Promise<number> =>
+    (await clientOf({ endpoint: [`http://${endpoint}`] }).backupStatus()).downloadedAtMs;
+  await ends(7, /is a backup of another cluster/, run("backup", at("good")));
+  assert.equal(await countedAtMs(), 0);
+  await ends(0, /keys/, run("backup", at("local"), "--local"));
+  await run("kv", "put", "k", "v");
+  await ends(0, /./, run("export", "--etcd-snapshot", at("trial"), "--dry-run"));
+  assert.equal(await countedAtMs(), 0);
+  for (const argv of [
+    ["backup", at("other")],
+    ["backup", "-"],
+    ["export", "--etcd-snapshot", at("exported")],
+  ]) {
+    const beforeMs = await countedAtMs();
+    assert.equal((await run(...argv)).code, 0);
+    const afterMs = await countedAtMs();
+    assert.ok(afterMs > beforeMs && afterMs <= Date.now(), argv.join(" "));
+  }
+});
+
+test("a backup is saved from a node that takes no confirmation", async (t) => {
+  let knowsOption = false;
+  const server = createServer(({ method, url }, response) => {
+    response.setHeader("caucus-cluster", "c".repeat(32));
+    if (method === "GET" && (knowsOption || !url?.includes("record"))) return response.end(good);
+    const [status, code] = method === "GET" ? [400, "invalid_argument"] : [404, "not_found"];
+    return response.writeHead(status).end(JSON.stringify({ code, detail: "unknown" }));
+  });
+  t.after(() => server.close().closeAllConnections());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const endpoint = `--endpoint=127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const ran = await runCommand(["backup", at("older"), endpoint]);
+  assert.deepEqual([ran.code, ran.err, readFileSync(at("older"))], [0, "", good]);
+  knowsOption = true;
+  await ends(0, /is saved, but/, runCommand(["backup", at("older"), endpoint]));
+});
+
 test("a backup goes through pipes, and says if it is local", async () => {
   const { bytes: stdin } = await caucus(["backup", "-", "--local"]);
   await ends(

@@ -55,6 +55,7 @@ export const EVERY_CALL: Readonly<Record<string, Call>> = {
   transferLeadership: (client, options) => client.transferLeadership(2, options),
   setMembershipPolicy: (client, options) => client.setMembershipPolicy({}, options),
   backup: async (client, options) => first(client.backup(options)),
+  confirmBackup: (client, options) => client.confirmBackup(0, options),
   backupStatus: (client, options) => client.backupStatus(options),
   lease: async (client, options) =>
     (await client.lease({ ttlMs: 60_000, ...(options as object) })).revoke(),

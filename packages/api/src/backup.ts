@@ -14,6 +14,12 @@ export const backupSchema = {
       description:
         "By default, it has every write that was acknowledged before the request. `local` asks no other node, and its manifest says how old it is.",
     },
+    record: {
+      type: "string",
+      enum: ["true", "false"],
+      description:
+        "Whether it counts as the last download once it is sent, as all but local ones do by default. With `false`, confirm it when it is saved.",
+    },
     timeout_ms: timeoutMsSchema,
   }),
   response: {
@@ -23,6 +29,25 @@ export const backupSchema = {
     },
     ...problemResponses,
   },
+} as const;
+
+const AGE_MS_MAX = 30 * 86_400_000;
+
+export const confirmBackupSchema = {
+  tags: ["cluster"],
+  summary: "Confirm that a backup downloaded with `record=false` is saved.",
+  body: bodyOf(["age_ms"], {
+    age_ms: {
+      type: "integer",
+      minimum: 0,
+      maximum: AGE_MS_MAX,
+      description: "How long ago the client asked for the backup.",
+    },
+  }),
+  response: answerOrProblem(
+    "It counts as the last download.",
+    answerOf({ downloaded_at_ms: { type: "integer", description: "In ms since the epoch." } }),
+  ),
 } as const;
 
 export const backupStatusSchema = {
@@ -43,7 +68,7 @@ export const backupStatusSchema = {
       verified_at_ms: { type: "integer", description: "When one was last read back intact." },
       downloaded_at_ms: {
         type: "integer",
-        description: "When a client was last sent a whole backup that is not local.",
+        description: "When the last download began that was recorded or confirmed.",
       },
       failures: { type: "integer", description: "How often making or reading back has failed." },
       error: {

@@ -35,7 +35,7 @@ export {
   type TokenBody,
   whoamiSchema,
 } from "./auth.ts";
-export { backupSchema, backupStatusSchema } from "./backup.ts";
+export { backupSchema, backupStatusSchema, confirmBackupSchema } from "./backup.ts";
 export { changesSchema, revisionAtSchema } from "./changes.ts";
 export {
   type ClusterBody,

@@ -12,6 +12,8 @@ const ASK_WHY_MS = 2_000;
 export interface BackupOptions extends CallOptions {
   /** `local` works without a leader, but may lack the latest writes. Default `linearizable`. */
   readonly consistency?: "linearizable" | "local";
+  /** With `false`, it counts as the last download only after `confirmBackup`. A local one never counts. */
+  readonly record?: boolean;
 }
 
 export interface BackupCalls {
@@ -20,6 +22,8 @@ export interface BackupCalls {
    * faster than they are taken. Throws if the node does not send all of them.
    */
   backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
+  /** Says that a backup with `record: false`, which was asked for `ageMs` ago, is now saved. */
+  confirmBackup(ageMs: number, options?: CallOptions): Promise<void>;
   /** When the last backups were made, as far as one of the nodes knows. */
   backupStatus(options?: CallOptions): Promise<BackupView>;
 }
@@ -27,6 +31,13 @@ export interface BackupCalls {
 export function backupCallsOf(loop: RequestLoop): BackupCalls {
   return {
     backup: (options = {}) => download(loop, options),
+    confirmBackup: (ageMs, call) =>
+      loop.run(
+        stateRequest("repeatable", "POST /api/backup/confirm", () => undefined, {
+          body: { age_ms: ageMs },
+        }),
+        call,
+      ),
     backupStatus: (call) =>
       loop.run(
         { safety: "read", method: "GET", path: "/api/backup/status", read: readBackupView },
@@ -37,12 +48,12 @@ export function backupCallsOf(loop: RequestLoop): BackupCalls {
 
 async function* download(
   loop: RequestLoop,
-  { consistency, ...call }: BackupOptions,
+  { consistency, record, ...call }: BackupOptions,
 ): AsyncGenerator<Uint8Array> {
   const scope = new Scope(call.signal);
   const { signal } = scope;
   const read = (body: unknown) => body as AsyncIterable<Uint8Array>;
-  const request = stateRequest("read", "GET /api/backup", read, { query: { consistency } });
+  const request = stateRequest("read", "GET /api/backup", read, { query: { consistency, record } });
   let offset = 0;
   const cut = (why: string): CaucusError =>
     new CaucusError("unavailable", `the backup fails at offset ${offset}: ${why}`);

@@ -90,7 +90,11 @@ export const CALL_RULES: AllRules = {
     transferLeadership: ["write", _, CALL],
     setMembershipPolicy: ["write", _, CALL],
   },
-  backup: { backup: ["immediate", options("consistency")], backupStatus: ["read", CALL] },
+  backup: {
+    backup: ["immediate", options("consistency", "record")],
+    confirmBackup: ["write", _, CALL],
+    backupStatus: ["read", CALL],
+  },
   load: {
     top: ["read", options("depth", "limit", "sort")],
     usage: ["read", _, options("depth", "limit")],

@@ -38,6 +38,24 @@ test("H180: a backup is made no faster than it is read, and closed when its clie
   assert.ok(megabytes < 50, `${megabytes} MB`);
 });
 
+test("H179: a download counts when it is sent, or with record=false when it is confirmed", async (t) => {
+  const backups = fakeBackups();
+  const { server } = await createApi({ backups });
+  t.after(() => server.close());
+  const url = `http://127.0.0.1:${(await server.listen("127.0.0.1", 0)).port}/api/backup`;
+  const headers = { "content-type": "application/json" };
+  const confirm = (age_ms: number): Promise<Response> =>
+    fetch(`${url}/confirm`, { method: "POST", headers, body: JSON.stringify({ age_ms }) });
+  assert.equal(await (await fetch(`${url}?record=false`)).text(), "all");
+  assert.equal((await fetch(`${url}?record=true&consistency=local`)).status, 400);
+  assert.equal((await confirm(-1)).status, 400);
+  assert.equal(backups.status().downloadedAtMs, 0);
+  assert.deepEqual(await (await confirm(2_000)).json(), { downloaded_at_ms: 3_000 });
+  assert.equal(backups.status().downloadedAtMs, 3_000);
+  await (await fetch(url)).text();
+  assert.equal(backups.status().downloadedAtMs, 1);
+});
+
 test("a backup ends when its token is revoked", async (t) => {
   const close = t.mock.fn();
   async function* untilClosed(): AsyncGenerator<Uint8Array> {

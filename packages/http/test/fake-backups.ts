@@ -15,6 +15,7 @@ export function fakeBackups(backup: Partial<OpenBackup> = {}): Backups {
       close() {},
       ...backup,
     }),
+    dateMs: () => 5_000,
     status: () => status,
     async changeStatus(change) {
       status = { ...status, ...change(status) };

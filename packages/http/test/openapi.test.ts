@@ -79,6 +79,7 @@ const ROUTES = [
   "PUT /api/log-level",
   "GET /api/audit/heads",
   "GET /api/backup",
+  "POST /api/backup/confirm",
   "GET /api/backup/status",
   "GET /api/auth/whoami",
   "GET /api/auth/refusals",

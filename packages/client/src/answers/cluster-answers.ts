@@ -561,7 +561,7 @@ export interface BackupView {
   readonly bytes: number;
   /** When one was last read back intact. */
   readonly verifiedAtMs: number;
-  /** When a client was last sent a whole backup that is not local. */
+  /** When the last download began that was recorded or confirmed. */
   readonly downloadedAtMs: number;
   /** How often making or reading back has failed. */
   readonly failures: number;

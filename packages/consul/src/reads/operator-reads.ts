@@ -31,9 +31,9 @@ export function registerOperatorReads(routes: ConsulRoutes, context: ConsulConte
     const backup = await openBackup(call.request.context, context.config, readOptionsOf(call));
     const { manifest } = backup;
     tellIndex(call, context, manifest.revision);
-    return sendBackup(call.reply, backup, context.config, (bytes) =>
-      asConsulArchive(bytes, manifest),
-    );
+    return sendBackup(call.reply, backup, context.config, {
+      wrap: (bytes) => asConsulArchive(bytes, manifest),
+    });
   });
   const ofCluster = { access: "cluster:view", kind: "plain" } as const;
   routes.add("GET operator/raft/configuration", ofCluster, async () => {

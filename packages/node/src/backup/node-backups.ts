@@ -85,6 +85,11 @@ export class NodeBackups {
     return { manifest, bytes, close: (why) => pinned.close(why) };
   }
 
+  /** The date by which backups are dated. */
+  dateMs(): number {
+    return this.#parts.access.dateMs();
+  }
+
   /** From what this node has applied. */
   status(): BackupStatus {
     return readBackupStatus(this.#parts.state);

@@ -12,7 +12,7 @@ export function declareBackupSeries(registry: Registry, status: () => BackupStat
   );
   series.gauge(
     "last_download_timestamp_seconds",
-    "When a client was last sent a whole backup; 0: never.",
+    "When the last download of a backup began that was recorded or confirmed; 0: never.",
     () => status().downloadedAtMs / 1_000,
   );
   series.gauge(

@@ -5,9 +5,7 @@ import { CaucusError } from "@caucus/base";
 import {
   type ByteSink,
   type CliCommand,
-  type CommandContext,
   controlProblem,
-  createProgressBar,
   defineCommand,
   ExitError,
   editDistance,
@@ -15,12 +13,10 @@ import {
   print,
   tableText,
   withPrivateOutput,
-  withProgress,
   withTemporaryFolder,
 } from "@caucus/cli-base";
-import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "@caucus/cli-base/client";
+import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import { bytesWithProgress, chunksOf, interruptible } from "@caucus/cli-base/process";
-import type { BackupOptions, Client } from "@caucus/client";
 import {
   type BackupSummary,
   copyBackup,
@@ -29,69 +25,13 @@ import {
   saveBackup,
 } from "@caucus/node/backup";
 import { dateText } from "../auth/auth-text.ts";
+import { backupDownload } from "./backup-download.ts";
 import { manifestText, summaryText } from "./backup-text.ts";
 
 export const BACKUP_FILE = {
   name: "FILE",
   doc: "A backup, or - for standard input. One made of Caucus with etcdctl snapshot save works too.",
 } as const;
-
-/** More than the longest deletion in docs/design/deletions.md. */
-const APPLYING_WAIT_MS = 300_000;
-/** Once the wait has begun, it outlasts so long a time without a leader. */
-const ELECTION_WAIT_MS = 30_000;
-
-/** A node that is ready has a leader. If its backup does not begin, it is still applying earlier writes. */
-async function* onceApplied(
-  client: Client,
-  flags: ClientFlags,
-  options: BackupOptions,
-  onWait: () => void,
-): AsyncGenerator<Uint8Array> {
-  const waitMs = flags.timeoutMs === CLIENT_SCHEMA.timeoutMs.default ? APPLYING_WAIT_MS : 0;
-  const endMs = performance.now() + waitMs;
-  let readyAtMs = Number.NEGATIVE_INFINITY;
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return yield* client.backup(options);
-    } catch (thrown) {
-      const { code } = CaucusError.from(thrown);
-      // These two errors always come before the first byte.
-      if (code !== "timeout" && code !== "no_leader") throw thrown;
-      if (performance.now() >= endMs) throw withAdvice(thrown, options);
-      const nodes = flags.endpoint.map((endpoint) =>
-        client.health(endpoint).catch(() => undefined),
-      );
-      if ((await Promise.all(nodes)).some((node) => node?.ready)) readyAtMs = performance.now();
-      if (performance.now() - readyAtMs > ELECTION_WAIT_MS) throw withAdvice(thrown, options);
-      if (attempt === 1) onWait();
-    }
-  }
-}
-
-/** A node that waits for a leader looks like one that is down. */
-function withAdvice(thrown: unknown, { consistency }: BackupOptions): unknown {
-  if (consistency === "local") return thrown;
-  const { code, message } = CaucusError.from(thrown);
-  const delay = code === "timeout" ? " A large deletion delays a backup until it ends." : "";
-  const advice = "Without a leader, caucus backup --local saves what one node has";
-  return new CaucusError(code, `${message}.${delay} ${advice}`);
-}
-
-/** The bytes of a new backup. On a terminal, `verb` says how many have come. */
-export function downloadBackup(
-  flags: ClientFlags,
-  options: BackupOptions,
-  { stderr }: CommandContext,
-  verb: string,
-): AsyncIterable<Uint8Array> {
-  const onWait = (): void =>
-    void stderr.write(
-      "the backup has not begun yet; waiting for the cluster, which may be slow, or still applying earlier writes\n",
-    );
-  const bytes = onceApplied(clientOf(flags), flags, options, onWait);
-  return withProgress(bytes, createProgressBar({ sink: stderr }), verb);
-}
 
 export const BACKUP_COMMAND: CliCommand = defineCommand({
   name: "backup",
@@ -112,14 +52,13 @@ export const BACKUP_COMMAND: CliCommand = defineCommand({
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [file = ""]) {
-    const consistency = flags.local ? "local" : "linearizable";
-    const download = (signal?: AbortSignal): AsyncIterable<Uint8Array> =>
-      downloadBackup(flags, { consistency, ...(signal && { signal }) }, context, "saved");
+    const download = backupDownload(clientOf(flags), flags, context, "saved");
     const saving =
       file === "-"
-        ? toOutput(download(), context.stdout)
-        : interruptible((signal) => saveBackup(download(signal), targetOf(file), signal));
+        ? toOutput(download.bytes(), context.stdout)
+        : interruptible((signal) => saveBackup(download.bytes(signal), targetOf(file), signal));
     const summary = await saving.catch((thrown) => unwritable(file, thrown));
+    await download.confirm();
     const stdout =
       file === "-"
         ? { write: (text: unknown) => context.stderr.write(String(text)) }

@@ -1,8 +1,10 @@
 /** `caucus export`: the keys of a prefix at one revision, without those that would not last; or a snapshot for etcd. */
+
 import { type CliCommand, defineCommand, withPrivateOutput } from "@caucus/cli-base";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import { bytesWithProgress } from "@caucus/cli-base/process";
 import { ACCEPT_LOSSES_OPTION } from "@caucus/migrate";
+import { backupDownload } from "../backup/backup-download.ts";
 import { resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { LITERAL_PREFIX } from "../client/literal.ts";
 import { BACKUP_OPTION, withKeySource } from "../undo/backup-option.ts";
@@ -102,21 +104,22 @@ export const EXPORT_COMMAND: CliCommand = defineCommand({
     const { requireQuietMs } = flags;
     const client = clientOf(flags);
     if (flags.etcdSnapshot !== undefined) {
-      // Both load the code of a node, which printing keys does not need.
-      const { downloadBackup } = await import("../backup/backup-commands.ts");
+      // It loads the code of a node, which printing keys does not need.
       const { exportEtcdFile } = await import("@caucus/migrate/to-etcd-file");
       const { backup } = flags;
+      const download = backupDownload(client, flags, context, "read");
       const source =
         backup === undefined
           ? {
               laterWrites: await laterChangesOf(client, requireQuietMs),
-              backupOf: (signal: AbortSignal) => downloadBackup(flags, { signal }, context, "read"),
+              backupOf: download.bytes,
             }
           : {
               laterWrites: undefined,
               backupOf: (signal: AbortSignal) => bytesWithProgress(backup, context, signal),
             };
       await exportEtcdFile(flags.etcdSnapshot, source, flags, context);
+      if (!flags.dryRun) await download.confirm();
       return "ok";
     }
     const selection = { prefix: flags.prefix ?? "" };

@@ -1,6 +1,6 @@
-import { backupSchema, backupStatusSchema } from "@caucus/api";
+import { backupSchema, backupStatusSchema, confirmBackupSchema } from "@caucus/api";
 import { openBackup } from "@caucus/server";
-import { backupsOf, plain, type RouteReply, sendBackup } from "@caucus/server/http";
+import { backupsOf, invalid, plain, type RouteReply, sendBackup } from "@caucus/server/http";
 import type { HttpServerConfig } from "../../options.ts";
 import { readOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -10,11 +10,21 @@ export function registerBackupRoutes(app: TypedApp, config: HttpServerConfig): v
     "/api/backup",
     { access: "backup", kind: "plain", schema: backupSchema, exposeHeadRoute: false },
     async (request, reply) => {
+      const { consistency, record } = request.query;
+      if (record === "true" && consistency === "local")
+        throw invalid("record=true can't be combined with consistency=local, which never counts");
       const backup = await openBackup(request.context, config, readOptions(request));
-      sendBackup(reply as RouteReply, backup, config);
+      sendBackup(reply as RouteReply, backup, config, { record: record !== "false" });
       return reply;
     },
   );
+  app.post("/api/backup/confirm", plain("backup", confirmBackupSchema), async ({ body }) => {
+    const backups = backupsOf(config);
+    // An age needs no agreement between the clocks, and can't date a backup in the future.
+    const downloadedAtMs = Math.max(0, backups.dateMs() - body.age_ms);
+    await backups.changeStatus(() => ({ downloadedAtMs }));
+    return { downloaded_at_ms: downloadedAtMs };
+  });
   app.get("/api/backup/status", plain("cluster:view", backupStatusSchema), async () => {
     const status = backupsOf(config).status();
     const { bytes, error, failures, file, revision } = status;

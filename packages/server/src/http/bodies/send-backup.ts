@@ -27,19 +27,24 @@ export async function openBackup(
   return backup;
 }
 
+interface SendOptions {
+  /** Whether it counts as a download once it is sent. A local one never does. Default: true. */
+  readonly record?: boolean;
+  readonly wrap?: (bytes: AsyncIterable<Uint8Array>) => Readable;
+}
+
 export function sendBackup(
   reply: RouteReply,
   backup: OpenBackup,
   config: Pick<ServerConfig, "backups" | "logger">,
-  wrap = (bytes: AsyncIterable<Uint8Array>): Readable =>
-    Readable.from(bytes, { objectMode: false }),
+  { record = true, wrap = (bytes) => Readable.from(bytes, { objectMode: false }) }: SendOptions,
 ): RouteReply {
   // H94: the client may have gone meanwhile.
   if (!reply.request.context.isOpen) return reply.send();
   return reply
     .type("application/octet-stream")
     .header("cache-control", "no-store")
-    .send(wrap(sent(backup, backupsOf(config), config.logger)));
+    .send(wrap(sent(backup, backupsOf(config), config.logger, record)));
 }
 
 /** An error cuts the connection, so that no client mistakes a part for the whole. */
@@ -47,6 +52,7 @@ async function* sent(
   { bytes, manifest }: OpenBackup,
   backups: Backups,
   logger: Logger,
+  record: boolean,
 ): AsyncGenerator<Uint8Array> {
   const { createdAtMs: downloadedAtMs, isLocal, revision } = manifest;
   try {
@@ -58,5 +64,5 @@ async function* sent(
   }
   logger.info("sent a backup", { revision });
   // The backup is good even if the cluster can't take note of it.
-  if (!isLocal) await backups.changeStatus(() => ({ downloadedAtMs })).catch(() => {});
+  if (record && !isLocal) await backups.changeStatus(() => ({ downloadedAtMs })).catch(() => {});
 }
