@@ -89,7 +89,7 @@ describe("the environment", () => {
     }
     assert.match(
       unknownIn({ CAUCUS_NODE_ID: "1" }) ?? "",
-      /refused: .*CAUCUS_ID for the label, and CAUCUS_NODE_NAME/,
+      /refused: .*CAUCUS_ID for the node id, and CAUCUS_NODE_NAME/,
     );
     assert.match(unknownIn({ CAUCUS_EXIT_WITH_PARENT: "true" }) ?? "", /only as a flag/);
     // A variable of another command, one of the system, and an empty one.

@@ -20,7 +20,7 @@ const SHORT_NAMES: Readonly<Record<string, string>> = { CAUCUS_LOG: "logLevel" }
 /** Variables that are refused because they are ambiguous. */
 const REFUSED: Readonly<Record<string, string>> = {
   CAUCUS_NODE_ID:
-    "it could mean node_id in a configuration file, which is the label, or the flag --node_id, which is the gossip name; use CAUCUS_ID for the label, and CAUCUS_NODE_NAME for the name",
+    "it could mean node_id in a configuration file, which is the node id, or the flag --node_id, which is the gossip name; use CAUCUS_ID for the node id, and CAUCUS_NODE_NAME for the name",
 };
 
 /**
