@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, createServer, Socket } from "node:net";
 import { after, before, describe, it, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import { close, eventually, portOf } from "@caucus/base/testing";
 import { GrpcConnection, requestHead, unaryCall } from "@caucus/grpc";
@@ -251,4 +252,19 @@ test("a client beyond the rate limit is told so, whichever way it calls", async 
       `${(await ask(member.connect(by), "Status")).end}`,
       /^\(8\) caucus: .* more than 2 /,
     );
+});
+
+test("N65: the watches of a stream that ends are closed over several turns", async () => {
+  await using member = await startMember();
+  const WATCHES = 10_000;
+  const call = member.connect().open("Watch");
+  for (let count = 0; count < WATCHES; count++) call.send({ create_request: under("w/") });
+  for (let count = 0; count < WATCHES; count++) await call.next();
+  call.cancel();
+  const writing = must(member.connect(), "Put", { key: "w/a" });
+  const seen = new Set([WATCHES]);
+  while (!seen.has(0)) seen.add(await nextTurn(member.node.metrics.counts().watches.open));
+  await writing;
+  assert.ok(seen.size > 2, `${[...seen]}`);
+  await member.isIdle();
 });

@@ -22,6 +22,8 @@ import { JOINED_BYTES_MAX, type OpenWatch, WatchWriter } from "./watch-writer.ts
 /** The id of an answer that is about no single watch. */
 const NO_WATCH = -1n;
 
+const REMOVED_AT_ONCE = 20;
+
 const NOTHING: Buffer = Buffer.alloc(0);
 const FIRST_KEY: Uint8Array = Uint8Array.of(0);
 const TOO_LARGE = `caucus: the events of one revision have more than ${JOINED_BYTES_MAX} bytes; watch with fragment`;
@@ -64,7 +66,7 @@ class Watches {
     const closed = new Promise<void>((resolve) => context.onClose(resolve));
     context.onClose(() => {
       this.#progress.close();
-      for (const watch of this.#watches.values()) this.#remove(watch);
+      this.#removeAll(this.#watches.values());
     });
     context.beforeDismissal(() => this.#tellProgress());
     for (;;) {
@@ -145,6 +147,18 @@ class Watches {
     this.#progress.strike(watch);
   }
 
+  /** N65: a stream can have so many watches that closing them in one turn would cost an election. */
+  #removeAll(watches: Iterator<OpenWatch, undefined>): void {
+    this.#parts.server.config.slices.run("events", () => {
+      for (let left = REMOVED_AT_ONCE; left > 0; left--) {
+        const watch = watches.next().value;
+        if (watch === undefined) return;
+        this.#remove(watch);
+      }
+      this.#removeAll(watches);
+    });
+  }
+
   /**
    * jetcd leaves one such stream behind for each closed watcher. Patroni overlooks that its watch is
    * canceled, but not that the answer ends.
@@ -160,7 +174,8 @@ class Watches {
       context: this.#call.context,
       channel: exchange,
       isBusy: () => exchange.isBusy,
-      mustWait: (resume, message) => hasFailed || this.#mustWait(watch, message, resume),
+      mustWait: (resume, message) =>
+        hasFailed || !exchange.isOpen || this.#mustWait(watch, message, resume),
       encode: encodeMessage,
       send: (message, bytes, taken) => {
         hasFailed = !this.#tell(watch, message, bytes, taken);
