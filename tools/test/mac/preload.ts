@@ -7,7 +7,7 @@ import { createRequire, syncBuiltinESMExports } from "node:module";
 
 /** Node.js, npm, and the packages that choose a native build by the platform. */
 const SEES_LINUX =
-  /\bnode:|\/node_modules\/(npm|typescript|@biomejs|esbuild|lmdb|msgpackr|node-gyp-build|detect-libc)/;
+  /\bnode:|\/node_modules\/(npm|typescript|@biomejs|oxc-|esbuild|lmdb|msgpackr|node-gyp-build|detect-libc)/;
 const ONLY_ON_LINUX = /^\/(proc|sys|dev\/full|dev\/shm)(\/|$)/;
 const FILE_FUNCTIONS = "access exists lstat open opendir readdir readFile readlink stat symlink";
 
