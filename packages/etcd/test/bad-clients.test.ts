@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { constants } from "node:http2";
 import { connect, createServer, Socket } from "node:net";
 import { after, before, describe, it, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
+import { setMemoryShare } from "@caucus/base";
 import { close, eventually, portOf } from "@caucus/base/testing";
 import { GrpcConnection, requestHead, unaryCall } from "@caucus/grpc";
 import { Reservation } from "@caucus/server";
@@ -267,4 +269,52 @@ test("N65: the watches of a stream that ends are closed over several turns", asy
   await writing;
   assert.ok(seen.size > 2, `${[...seen]}`);
   await member.isIdle();
+});
+
+test("N78: a client at the limit gets its watches again as soon as it has ended their stream", async () => {
+  const watchesMax = 5_000;
+  await using member = await startMember({ node: { watchesMax } });
+  await using raw = await connectRaw(member.port);
+  const openAll = async (call: RawCall): Promise<void> => {
+    const answers = call.answers();
+    for (let count = 0; count < watchesMax; count++) call.send({ create_request: { key: "a" } });
+    for (let count = 0; count < watchesMax; count++)
+      assert.equal((await answers.next()).value?.["cancel_reason"], undefined);
+  };
+  const [first, second] = [raw.open("Watch"), raw.open("Watch")];
+  await openAll(first);
+  // As on a busy node, the work for watches has no turn for a while.
+  const { slices } = member.node;
+  const { run } = slices;
+  const held: (() => void)[] = [];
+  slices.run = (of, work) => (of === "events" ? void held.push(work) : run.call(slices, of, work));
+  first.stream.close(constants.NGHTTP2_CANCEL);
+  await eventually("the stream has ended", () => held.length > 0);
+  await openAll(second);
+  slices.run = run;
+  for (const work of held) work();
+  assert.equal(member.node.metrics.counts().watches.open, watchesMax);
+});
+
+test("E10: on a nearly full node, a further watch waits, and then its client is sent elsewhere", async (t) => {
+  t.after(() => setMemoryShare(1));
+  await using member = await startMember({ node: { watchesMax: 4 }, etcd: { patienceMs: 6_000 } });
+  const [create, client] = [{ create_request: { key: "a" } }, member.connect()];
+  const SENT_AWAY = /^\(14\) .* near its limit of memory_mb/;
+  const call = client.open("Watch");
+  call.send(create);
+  await call.next();
+  setMemoryShare(0);
+  call.send(create);
+  const other = client.open("Watch");
+  other.send(create);
+  assert.match(`${(await other.next()).end}`, SENT_AWAY);
+  await must(client, "Put", { key: "a" });
+  assert.equal((await call.next()).events?.length, 1);
+  setMemoryShare(1);
+  const { canceled, created } = await call.next();
+  assert.deepEqual([created, canceled], [true, undefined]);
+  setMemoryShare(0);
+  call.send(create);
+  assert.match(`${(await call.next()).end}`, SENT_AWAY);
 });

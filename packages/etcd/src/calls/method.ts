@@ -15,7 +15,7 @@ import type { RequestContext, Route, RouteKind, Server } from "@caucus/server";
 import type { Encoded, Exchange } from "./exchange.ts";
 
 /** How long a stream that is beyond a limit waits before it tries again. */
-const PACE_MS = 250;
+export const PACE_MS = 250;
 
 /** What a method gets besides its messages. */
 export interface CallContext {

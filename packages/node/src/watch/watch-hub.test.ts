@@ -241,7 +241,7 @@ test("N78: too many watches are refused", () => {
 test("H261: a node that is nearly full takes as many streamed watches as it had, and any wait", (t) => {
   t.after(() => setMemoryShare(1));
   const bench = new Bench();
-  const before = [bench.open(), bench.open()];
+  const before = [bench.open(), bench.open({}, false, false)];
   setMemoryShare(0);
   for (const { watch } of before) watch.close();
   bench.open();

@@ -119,10 +119,10 @@ export class WatchHub {
   open(request: WatchRequest, sink: WatchSink): KeyWatch {
     const { nowMs, state, watchesMax } = this.#parts;
     if (this.#error !== undefined) throw this.#error;
-    const max = sink.isStream ? this.#ceiling.forNext(this.#open.size, watchesMax) : watchesMax;
+    const ceiling = this.#ceiling.forNext(this.#open.size, watchesMax);
+    const max = sink.isStream ? ceiling : watchesMax;
     if (this.#open.size >= max) {
-      const why = max < watchesMax ? ", and this node is near its limit of memory_mb" : "";
-      const error = CaucusError.overloaded(`${max} watches are already open${why}`);
+      const error = tooManyWatches(max, max < watchesMax);
       const [oldest] = this.#ofStrangers;
       if (oldest === undefined || sink.isOfStranger === true) throw error;
       this.#close(oldest, { kind: "failed", error });
@@ -462,6 +462,12 @@ export class WatchHub {
       if (isTaken && revision >= wanted) watch.mark = undefined;
     }
   }
+}
+
+function tooManyWatches(max: number, isMemoryShort: boolean): CaucusError {
+  if (!isMemoryShort) return CaucusError.overloaded(`${max} watches are already open`);
+  const limit = `${max} watches are already open, and this node is near its limit of memory_mb; use another node, or give this one more memory`;
+  return CaucusError.overloaded(limit, { reason: "memory_limit" });
 }
 
 function markedAt({ mark = 0, next }: OpenWatch): number {

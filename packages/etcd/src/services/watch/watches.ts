@@ -1,10 +1,18 @@
 /** The watches on one stream of a client. */
 
-import { Semaphore } from "@caucus/base";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CaucusError, Semaphore } from "@caucus/base";
 import { compareBytes, oldestSafeRevision, rangeOf } from "@caucus/kv";
 import { onKeys, type WatchEnd, type WatchMessage, type WatchRequest } from "@caucus/node";
 import type { WatchOutlet } from "@caucus/server";
-import { type CallContext, duplex, encode, type Method, pace } from "../../calls/method.ts";
+import {
+  type CallContext,
+  duplex,
+  encode,
+  type Method,
+  PACE_MS,
+  pace,
+} from "../../calls/method.ts";
 import { endOfStream, etcdError, Status, statusOf } from "../../calls/status.ts";
 import {
   Watch,
@@ -15,6 +23,7 @@ import {
 } from "../../generated/rpc_pb.ts";
 import { positive, selectionOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
+import { ClosingWatches } from "./closing-watches.ts";
 import { encodeEvents } from "./event-writer.ts";
 import { Progress } from "./progress.ts";
 import { JOINED_BYTES_MAX, type OpenWatch, WatchWriter } from "./watch-writer.ts";
@@ -22,7 +31,8 @@ import { JOINED_BYTES_MAX, type OpenWatch, WatchWriter } from "./watch-writer.ts
 /** The id of an answer that is about no single watch. */
 const NO_WATCH = -1n;
 
-const REMOVED_AT_ONCE = 20;
+/** The part of `patienceMs` for which a further watch waits for memory. */
+const WAITING_SHARE = 1 / 6;
 
 const NOTHING: Buffer = Buffer.alloc(0);
 const FIRST_KEY: Uint8Array = Uint8Array.of(0);
@@ -30,10 +40,11 @@ const TOO_LARGE = `caucus: the events of one revision have more than ${JOINED_BY
 
 export function watchMethod(parts: ServiceParts): Method {
   const joining = new Semaphore<OpenWatch>(1);
+  const closing = new ClosingWatches(parts.server.config.slices);
   return duplex(
     Watch.method.watch,
     { paths: ["watch"], access: "credential", kind: "stream" },
-    (call) => new Watches(parts, call, joining).serve(),
+    (call) => new Watches(parts, call, joining, closing).serve(),
   );
 }
 
@@ -43,15 +54,22 @@ class Watches {
   readonly #writer: WatchWriter;
   readonly #watches = new Map<bigint, OpenWatch>();
   readonly #progress: Progress;
+  readonly #closing: ClosingWatches;
   #nextId = 0n;
   #hasLastRequest = false;
 
-  constructor(parts: ServiceParts, call: CallContext, joining: Semaphore<OpenWatch>) {
+  constructor(
+    parts: ServiceParts,
+    call: CallContext,
+    joining: Semaphore<OpenWatch>,
+    closing: ClosingWatches,
+  ) {
     const { member } = parts;
     const writer = new WatchWriter(parts, call, joining);
     this.#parts = parts;
     this.#call = call;
     this.#writer = writer;
+    this.#closing = closing;
     this.#progress = new Progress({
       writer,
       watches: this.#watches,
@@ -66,7 +84,7 @@ class Watches {
     const closed = new Promise<void>((resolve) => context.onClose(resolve));
     context.onClose(() => {
       this.#progress.close();
-      this.#removeAll(this.#watches.values());
+      this.#closing.add(this.#watches.values(), (watch) => this.#remove(watch));
     });
     context.beforeDismissal(() => this.#tellProgress());
     for (;;) {
@@ -84,8 +102,8 @@ class Watches {
     await closed;
   }
 
-  async #create(request: WatchCreateRequest): Promise<void> {
-    const { member, server } = this.#parts;
+  async #create(request: WatchCreateRequest, waitedMs = 0): Promise<void> {
+    const { config, member, server } = this.#parts;
     const { caller, exchange } = this.#call;
     try {
       const wanted = watchOf(request);
@@ -102,6 +120,8 @@ class Watches {
         told: 0,
         known: 0,
       };
+      // N78: a client that opens its watches again must not be refused for its old ones.
+      this.#closing.closeOne();
       watch.stream = server.watch(caller, wanted, exchange.socket, this.#outletOf(watch));
       this.#watches.set(id, watch);
       // Some clients resume after the revision of this answer, so it lies before the first event.
@@ -112,6 +132,12 @@ class Watches {
       this.#writer.sendCreated(watch);
       this.#progress.added(watch);
     } catch (thrown) {
+      // E10: the refusal would end the stream's other watches too, and memory is often short only for a moment.
+      const mayWait = this.#watches.size > 0 && waitedMs < WAITING_SHARE * config.patienceMs;
+      if (mayWait && CaucusError.from(thrown).reason === "memory_limit") {
+        await sleep(PACE_MS, undefined, { ref: false });
+        return this.#create(request, waitedMs + PACE_MS);
+      }
       const status = endOfStream(thrown);
       if (status.kind === "unavailable") throw status;
       const cancelReason = thrown instanceof Status ? status.message : status.goText;
@@ -145,18 +171,6 @@ class Watches {
     this.#watches.delete(watch.id);
     this.#writer.abandon(watch);
     this.#progress.strike(watch);
-  }
-
-  /** N65: a stream can have so many watches that closing them in one turn would cost an election. */
-  #removeAll(watches: Iterator<OpenWatch, undefined>): void {
-    this.#parts.server.config.slices.run("events", () => {
-      for (let left = REMOVED_AT_ONCE; left > 0; left--) {
-        const watch = watches.next().value;
-        if (watch === undefined) return;
-        this.#remove(watch);
-      }
-      this.#removeAll(watches);
-    });
   }
 
   /**
