@@ -33,6 +33,8 @@ export class OpenWatch implements Heaped, Linked<OpenWatch> {
   toldMs: number;
   /** N79: whether the last message has told the client why there is no news. */
   isWarned = false;
+  /** N77: it must end, even if its feed knows that it has missed nothing. That depends on other clients. */
+  isBegunTooLate = false;
   heapPlace = 0;
   list: LinkedList<OpenWatch> | undefined;
   earlier: OpenWatch | undefined;

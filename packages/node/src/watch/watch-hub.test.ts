@@ -195,6 +195,17 @@ test("N77: a watch below the compacted revision ends with the oldest one", () =>
   assert.deepEqual(revisionsOf(bench.open({ revision: 3 })), [3, 4]);
 });
 
+test("N77: a watch that begins below the compacted revision ends, also if another has the same range", () => {
+  const bench = new Bench();
+  const range = { from: bytes("quiet"), to: bytes("quiez") };
+  bench.put("a");
+  const other = bench.open({ range });
+  for (const key of ["b", "c", "d"]) bench.put(key);
+  bench.apply({ kind: "compact", revision: 5 });
+  assert.deepEqual(bench.open({ range, revision: 4 }).ends, [{ kind: "compacted", oldest: 5 }]);
+  assert.deepEqual([bench.open({ range, revision: 5 }).ends, other.ends], [[], []]);
+});
+
 test("N78: a client that does not read is told one thing, and then goes on where it was", () => {
   const bench = new Bench();
   const client = bench.open();

@@ -129,9 +129,11 @@ export class WatchHub {
     }
     const { deletes = true, previous = false, puts = true, records = true } = request;
     const { connection = 0, range, revision } = request;
-    const next = beginOf(revision ?? currentRevision(state) + 1);
+    const counters = readCounters(state);
+    const next = beginOf(revision ?? counters.revision + 1);
     const feed = this.#tail.join({ range, puts, deletes, records, previous });
     const watch = new OpenWatch(feed, connection, next, sink, nowMs());
+    watch.isBegunTooLate = next.revision < counters.history.compactedRevision;
     this.#open.add(watch);
     if (sink.isOfStranger === true) this.#ofStrangers.add(watch);
     const isPlaced = revision !== undefined || this.#tail.passed > 0 || this.#hasState();
@@ -409,7 +411,7 @@ export class WatchHub {
     const { nowMs, state } = this.#parts;
     const { feed, mark = 0 } = watch;
     const last = this.#upTo(watch);
-    watch.next = feed.skip(watch.next, last);
+    if (!watch.isBegunTooLate) watch.next = feed.skip(watch.next, last);
     // A sink that each batch fills would otherwise never have room for the mark.
     if (mark > 0 && mark < watch.next.revision && watch.next.revision <= last)
       this.#giveMark(watch);
