@@ -181,10 +181,9 @@ test("the leader stalls again and again", PROMTOOL, () =>
 test("a single client is turned away, before the first scrape", PROMTOOL, () =>
   withRecording({ size: 1, flags: ["--connections-max=8"] }, async (recording, cluster) => {
     const watches: Response[] = [];
-    await assert.rejects(async () => {
-      const url = `http://${cluster.node(1).apiAddress}/api/watch`;
-      while (watches.length <= 8) watches.push(await fetch(url));
-    });
+    const url = `http://${cluster.node(1).apiAddress}/api/watch`;
+    while (watches.length <= 8) watches.push(await fetch(url));
+    assert.match(`${await watches.pop()?.text()}`, /event: unavailable\n.*connections/s);
     for (const { body } of watches) await body?.cancel();
     await recording.pass(1);
     await recording.fires("CaucusConnectionsRefused");
