@@ -4,7 +4,7 @@ import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
 const node = patchesOf("node");
 
 const [HUB, TAIL, READER] = ["watch/watch-hub", "watch/tail-reader", "watch/batch-reader"];
-const BEGIN = "const next = beginOf(revision ?? currentRevision(state) + 1);";
+const BEGIN = "const next = beginOf(revision ?? counters.revision + 1);";
 
 const POSITIONS: readonly Mutant[] = [
   mutant(
@@ -23,12 +23,12 @@ const POSITIONS: readonly Mutant[] = [
     node(
       HUB,
       BEGIN,
-      "const next = beginOf(revision === undefined ? currentRevision(state) + 1 : revision - 1);",
+      "const next = beginOf(revision === undefined ? counters.revision + 1 : revision - 1);",
     ),
   ),
   mutant(
     "events: a watch goes on with the latest revision of another node",
-    node(HUB, BEGIN, "const next = beginOf(currentRevision(state) + 1);"),
+    node(HUB, BEGIN, "const next = beginOf(counters.revision + 1);"),
   ),
   mutant(
     "events: a mark is given early",
