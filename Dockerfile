@@ -1,8 +1,8 @@
 # docker build --pull --tag caucus:local .     See docs/operating/deployment.md.
 
-# With --pull, this is the current Node.js 24; before 24.18.1, it lacks security fixes.
+# With --pull, this is the current Node.js 26; before 26.5.1, it lacks security fixes.
 # Add a digest (…@sha256:…) to make the build repeatable.
-ARG BASE=docker.io/library/node:24-bookworm-slim
+ARG BASE=docker.io/library/node:26-bookworm-slim
 
 FROM $BASE AS build
 WORKDIR /app

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The command of an installed Caucus (tools/src/release/stage-install.ts), or of this checkout. */
 
-// An import would load all that node:fs can do. Before Node.js 20.16, there is no other way.
+// An import would load all that node:fs can do. It only lets an old Node.js get as far as its refusal.
 const { existsSync } = process.getBuiltinModule?.("node:fs") ?? (await import("node:fs"));
 
 const checkout = new URL("../packages/cli/bin/caucus.js", import.meta.url);

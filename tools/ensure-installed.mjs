@@ -23,8 +23,8 @@ if (readOrEmpty(stampFile) !== stamp) {
 
 function refuseOldNode() {
   const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  if (major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19)) return;
-  fail(`Node.js 20.19, or 22.12 or newer, is needed; this is ${process.versions.node}.`);
+  if (major > 26 || (major === 26 && minor >= 1)) return;
+  fail(`Node.js 26.1 or newer is needed; this is ${process.versions.node}.`);
 }
 
 /**

@@ -16,7 +16,6 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24, 26]
         stage: >-
           ${{ fromJSON(github.event_name == 'schedule'
             && '["e2e --scale 1", "programs --scale 1", "proof --scale 1", "long --scale 1"]'
@@ -25,10 +24,8 @@ jobs:
     timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 45 }}
     container:
       # .ci/run installs Debian's packages, and tests make namespaces and mount file systems.
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --privileged --init
-    env:
-      KEEP_NODE: "true"
     steps:
       - uses: actions/checkout@v4
         with:
@@ -58,7 +55,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - run: npm test
 
   # The archive freezes its libraries, so its users get a fix only with a new release.
@@ -66,7 +63,7 @@ jobs:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-latest
     timeout-minutes: 10
-    container: node:24-bookworm
+    container: node:26-bookworm
     steps:
       - uses: actions/checkout@v4
         with:

@@ -2,7 +2,7 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { assert } from "@caucus/base";
-import { API, type Project, SymbolFlags } from "typescript/unstable/sync";
+import { API, type Project, SymbolFlags } from "typescript/sync";
 import type { Offer, Place } from "./offer.ts";
 import { TypeWalk } from "./type-walk.ts";
 
@@ -19,7 +19,9 @@ export function exportedNames(folder: string): Offer {
   writeFileSync(configuration, JSON.stringify({ compilerOptions, files: [...entries.values()] }));
   const api = new API({ cwd: folder });
   try {
-    const project = api.updateSnapshot({ openProjects: [configuration] }).getProject(configuration);
+    const project = api
+      .createSnapshot({ openProjects: [configuration] })
+      .getConfiguredProject(configuration);
     assert(project !== undefined, "the compiler has opened the project");
     const walk = new TypeWalk(project.checker);
     return new Map([...entries].flatMap(([entry, file]) => exportsOf(project, walk, entry, file)));

@@ -5,7 +5,7 @@ import {
   SymbolFlags,
   type Type,
   TypeFlags,
-} from "typescript/unstable/sync";
+} from "typescript/sync";
 import { INSTANCE } from "./losses.ts";
 import { ABSENT, type Place, placeOf, type Shape, shapeOf } from "./offer.ts";
 

@@ -20,8 +20,8 @@ test("no example of a proxy cuts the longest blocking query of Consul's API", ()
   }
 });
 
-test("the image follows the current Node.js 24", () => {
-  assert.match(textOf("Dockerfile"), /docker build --pull.*^ARG BASE=\S+\/node:24-/ms);
+test("the image follows the current Node.js 26", () => {
+  assert.match(textOf("Dockerfile"), /docker build --pull.*^ARG BASE=\S+\/node:26-/ms);
 });
 
 test("systemd does not restart a node whose configuration is wrong", async () => {

@@ -124,7 +124,7 @@ export class TestReport {
 }
 
 async function listAll(events: TestsStream): Promise<void> {
-  const report = events.compose<NodeJS.ReadWriteStream>(new spec());
+  const report = events.compose(new spec());
   for await (const text of report) process.stdout.write(withSourcePositions(String(text)));
 }
 

@@ -15,7 +15,7 @@ const URL = `git+${pathToFileURL(ROOT)}`;
 const FOR_TESTS = [
   "etcd3@1",
   "consul@2",
-  "@types/node@20",
+  "@types/node@26",
   "vitest@3",
   "jest@30",
   "typescript@5.9",
@@ -62,9 +62,7 @@ test("from the archive that npm pack makes of a fresh clone", async (t) => {
   await assertImportsWork(project);
 });
 
-const NEWEST_NEED = Number.parseInt(process.versions.node, 10) < 24 && "npm 12 needs Node.js 24";
-
-test("the README's commands work with npm 12 and pnpm 12", { skip: NEWEST_NEED }, async (t) => {
+test("the README's commands work with npm 12 and pnpm 12", async (t) => {
   const [tools, clone] = [projectOf(t), join(projectOf(t), "clone")];
   await run(tools, "npm", "install", "npm@12", "pnpm@12");
   const shell = (cwd: string, line: string) =>

@@ -132,7 +132,7 @@ function runConnection(
       else load.pace(connection, hasTime).then(send).catch(reject);
     };
     socket.once("error", reject);
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer<ArrayBuffer>) => {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
       const length = answerLength(received);
       if (received.length > ANSWER_BYTES_MAX) reject(new Error("an answer above 4 MiB"));

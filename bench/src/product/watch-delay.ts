@@ -21,7 +21,7 @@ export async function runWatchedWrites(
     new Promise((resolve, reject) => {
       let received = Buffer.alloc(0);
       const late = setTimeout(() => reject(new Error(`received only ${received}`)), EVENT_MS_MAX);
-      socket.on("data", (chunk) => {
+      socket.on("data", (chunk: Buffer) => {
         received = Buffer.concat([received, chunk]);
         if (!isWhole(received)) return;
         resolve(performance.now());

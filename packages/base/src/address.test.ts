@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Address, compareAddresses, formatAddress, parseAddress } from "./address.ts";
 import { formatIp } from "./ip-address.ts";
 
@@ -31,8 +31,8 @@ function read(text: string): Address {
 }
 
 describe("parseAddress", () => {
-  it("reads what formatAddress writes: names, IPv4, IPv6 and its zones, with any port", () => {
-    fc.assert(
+  it("reads what formatAddress writes: names, IPv4, IPv6 and its zones, with any port", async () => {
+    await fc.assert(
       fc.property(address, (one) => {
         assert.deepEqual(parseAddress(formatAddress(one), 0), one);
         assert.deepEqual(parseAddress(formatAddress(one)), one.port === 0 ? undefined : one);
@@ -51,9 +51,9 @@ describe("parseAddress", () => {
     }
   });
 
-  it("never throws, and what it reads can be written and read again", () => {
+  it("never throws, and what it reads can be written and read again", async () => {
     const piece = fc.constantFrom("[", "]", ":", "::", "%", ".", "0", "80", "65536", "a", "é", " ");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 8 }), (pieces) => {
         const found = parseAddress(pieces.join(""), 0);
         if (found !== undefined) assert.deepEqual(parseAddress(formatAddress(found), 0), found);
@@ -64,8 +64,8 @@ describe("parseAddress", () => {
 });
 
 describe("compareAddresses", () => {
-  it("N4: sorts IPv4, IPv6, then names, and ports as numbers, whatever the given order", () => {
-    fc.assert(
+  it("N4: sorts IPv4, IPv6, then names, and ports as numbers, whatever the given order", async () => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray([...FEW]), (some) => {
         const sorted = some.map(read).sort(compareAddresses).map(formatAddress);
         assert.deepEqual(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BoundedQueue } from "./bounded-queue.ts";
 
 test("items leave in the order they came", () => {
@@ -28,9 +28,9 @@ for (const capacity of [0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY]) {
   });
 }
 
-test("any sequence of pushes and shifts behaves like a plain array with a limit", () => {
+test("any sequence of pushes and shifts behaves like a plain array with a limit", async () => {
   const operations = fc.array(fc.oneof(fc.nat({ max: 999 }), fc.constant("shift" as const)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 8 }), operations, (capacity, steps) => {
       const queue = new BoundedQueue<number>(capacity);
       const model: number[] = [];

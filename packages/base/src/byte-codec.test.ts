@@ -1,7 +1,7 @@
 /** ByteReader reads back what ByteWriter writes, and accepts nothing else. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteReader, DecodeError } from "./byte-reader.ts";
 import { ByteWriter, encodeUtf8 } from "./byte-writer.ts";
 
@@ -41,7 +41,7 @@ for (const { name, write, bytes } of vectors) {
   });
 }
 
-test("what is written is read back", () => {
+test("what is written is read back", async () => {
   const unsigned = fc.maxSafeNat();
   const fields = fc.record({
     u8: fc.integer({ min: 0, max: 255 }),
@@ -54,7 +54,7 @@ test("what is written is read back", () => {
     u16: fc.integer({ min: 0, max: 0xffff }),
     u64BigInt: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fields, (value) => {
       const reader = new ByteReader(
         written((writer) => {
@@ -97,8 +97,8 @@ const READS = [
   "string",
 ] as const;
 
-test("any bytes at all give a value or a DecodeError, and never more than was there", () => {
-  fc.assert(
+test("any bytes at all give a value or a DecodeError, and never more than was there", async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 40 }),
       fc.array(fc.constantFrom(...READS)),

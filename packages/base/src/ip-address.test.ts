@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { isIP } from "node:net";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { formatIp, parseIp } from "./ip-address.ts";
 
 const octets = fc.oneof(
@@ -9,8 +9,8 @@ const octets = fc.oneof(
   fc.array(fc.oneof(fc.constant(0), fc.nat(255)), { minLength: 16, maxLength: 16 }),
 );
 
-test("octets and canonical text are the same thing, and Node agrees that it is an IP address", () => {
-  fc.assert(
+test("octets and canonical text are the same thing, and Node agrees that it is an IP address", async () => {
+  await fc.assert(
     fc.property(octets, (bytes) => {
       const text = formatIp(bytes);
       assert.deepEqual(parseIp(text), bytes);
@@ -19,9 +19,9 @@ test("octets and canonical text are the same thing, and Node agrees that it is a
   );
 });
 
-test("any text is an IP address exactly when Node says so", () => {
+test("any text is an IP address exactly when Node says so", async () => {
   const piece = fc.constantFrom("0", "1", "255", "256", "01", "ffff", "fffff", ".", ":", "::", "g");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 17 }), (pieces) => {
       const text = pieces.join("");
       assert.equal(parseIp(text) !== undefined, isIP(text) !== 0, text);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createSeededRng, nextInteger } from "./rng.ts";
 
 function draws(seed: number, count: number): number[] {
@@ -8,8 +8,8 @@ function draws(seed: number, count: number): number[] {
   return Array.from({ length: count }, () => rng.next());
 }
 
-test("the same seed gives the same sequence", () => {
-  fc.assert(
+test("the same seed gives the same sequence", async () => {
+  await fc.assert(
     fc.property(fc.integer(), (seed) => assert.deepEqual(draws(seed, 20), draws(seed, 20))),
   );
 });

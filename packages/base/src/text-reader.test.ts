@@ -3,7 +3,7 @@ import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { rootCertificates } from "node:tls";
 import { gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeLines, decodeText } from "./text-reader.ts";
 
 const utf16 = (text: string): Buffer => Buffer.from(text, "utf16le");
@@ -25,7 +25,7 @@ async function streamed(bytes: Uint8Array, size: number, max = 1e6): Promise<str
 
 test("text is the same with every mark, wherever its chunks are cut", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       // The last three have the byte of a line feed in UTF-16.
       fc.string({
         unit: fc.constantFrom(..."a\r\nü😀\u2028\u0a00\u010a\u0100"),

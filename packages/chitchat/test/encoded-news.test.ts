@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ByteReader } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { KeyStatus, KeyValueUpdate } from "../src/core/delta.ts";
 import { NodeState } from "../src/core/node-state.ts";
 import { DeltaWriter, encodeKeyValues, readDelta } from "../src/wire/delta-codec.ts";
@@ -29,10 +29,10 @@ const delta = fc.record({
   lastGcVersion: fc.integer({ min: 0, max: 12 }),
 });
 
-test("news are passed on as if they were encoded anew, whatever was received, asked for and collected", () => {
+test("news are passed on as if they were encoded anew, whatever was received, asked for and collected", async () => {
   const isAscii = ({ key }: KeyValueUpdate): boolean => key < "\x80";
   const isAny = (): boolean => true;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(delta, { maxLength: 8 }), fc.nat(600), (deltas, roomBytes) => {
       const state = new NodeState(id);
       for (const [round, { updates, from, lastGcVersion }] of deltas.entries()) {
@@ -69,11 +69,11 @@ test("news are passed on as if they were encoded anew, whatever was received, as
   );
 });
 
-test("a delta is the same, and ends at the same key, whether its key-values were encoded before or not", () => {
+test("a delta is the same, and ends at the same key, whether its key-values were encoded before or not", async () => {
   const sizes = fc.array(fc.array(fc.integer({ min: 1, max: 6_000 }), { maxLength: 8 }), {
     maxLength: 8,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       sizes,
       fc.integer({ min: 1, max: 70_000 }),

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CHITCHAT_DEFAULTS } from "../src/core/chitchat-config.ts";
 import { GossipNode } from "../src/core/gossip-node.ts";
 import { zstd } from "../src/zstd.ts";
@@ -50,8 +50,8 @@ function visible(node: GossipNode, owner: string): unknown {
   return entries.map(([key, { value, version }]) => [key, value, version]);
 }
 
-test("G11: after both have asked, both see the same values, and deleted ones nowhere", () => {
-  fc.assert(
+test("G11: after both have asked, both see the same values, and deleted ones nowhere", async () => {
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
       const nodes = [nodeOf("a"), nodeOf("b")] as const;
       let nowMs = 0;

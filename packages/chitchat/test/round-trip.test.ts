@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatIp } from "@caucus/base";
-import fc, { type Arbitrary } from "fast-check";
+import type { Arbitrary } from "fast-check";
+import * as fc from "fast-check";
 import { chitchatIdKey, compareChitchatIds } from "../src/core/chitchat-id.ts";
 import type { Delta, KeyStatus } from "../src/core/delta.ts";
 import type { Digest } from "../src/core/message.ts";
@@ -69,20 +70,20 @@ const delta: fc.Arbitrary<Delta> = fc
     }),
   );
 
-test("ids, digests and deltas survive encoding and decoding", () => {
-  fc.assert(
+test("ids, digests and deltas survive encoding and decoding", async () => {
+  await fc.assert(
     fc.property(id, (value) => assert.deepEqual(decodeChitchatId(encodeChitchatId(value)), value)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(digest, (value) => assert.deepEqual(decodeDigest(encodeDigest(value)), value)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(delta, (value) => assert.deepEqual(decodeDelta(encodeDelta(value)), value)),
   );
 });
 
-test("messages survive encoding and decoding", () => {
-  fc.assert(
+test("messages survive encoding and decoding", async () => {
+  await fc.assert(
     fc.property(digest, delta, fc.string({ unit: "binary" }), (theDigest, theDelta, clusterId) => {
       for (const message of [
         { kind: "syn", clusterId, digest: theDigest },
@@ -97,8 +98,8 @@ test("messages survive encoding and decoding", () => {
   );
 });
 
-test("every encoding that is cut short is refused", () => {
-  fc.assert(
+test("every encoding that is cut short is refused", async () => {
+  await fc.assert(
     fc.property(
       digest,
       delta,

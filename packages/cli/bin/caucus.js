@@ -1,10 +1,12 @@
 #!/usr/bin/env node
 /** Committed, unlike dist/, so that npm can link the command before the first build. */
 
-// A node's libraries require ES modules, and all commands get their built-in modules as below.
-if (!(process.argv[2] === "node" ? process.features.require_module : process.getBuiltinModule)) {
-  const needed = "Node.js 20.19, or 22.12 or newer, is needed, with require() of ES modules";
-  process.stderr.write(`caucus: ${needed}; this is ${process.versions.node}\n`);
+// npm only warns of `engines`, and an older Node.js could fail long after the start.
+const [major, minor] = process.versions.node.split(".").map(Number);
+if (major < 26 || (major === 26 && minor < 1)) {
+  process.stderr.write(
+    `caucus: Node.js 26.1 or newer is needed; this is ${process.versions.node}\n`,
+  );
   process.exit(5);
 }
 

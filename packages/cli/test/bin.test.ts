@@ -84,8 +84,14 @@ test("only the Node.js that has compiled a node's code is given that code", (t) 
     );
 });
 
-test("a node says so if Node.js can't require ES modules", () => {
-  const ran = spawnSync(process.execPath, ["--no-experimental-require-module", CAUCUS_BIN, "node"]);
-  assert.equal(ran.status, 5);
-  assert.match(String(ran.stderr), /22\.12 or newer, is needed/);
+test("the command refuses an older Node.js, and names the one that it needs", () => {
+  const runOn = (version: string) => {
+    const claim = `Object.defineProperty(process.versions, "node", { value: "${version}" })`;
+    const args = [`--import=data:text/javascript,${claim}`, CAUCUS_BIN, "--version"];
+    const { status, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+    return [status, stderr];
+  };
+  for (const old of ["24.18.1", "26.0.0"])
+    assert.deepEqual(runOn(old), [5, `caucus: Node.js 26.1 or newer is needed; this is ${old}\n`]);
+  for (const version of ["26.1.0", "27.0.0"]) assert.deepEqual(runOn(version), [0, ""]);
 });

@@ -10,7 +10,7 @@ import {
   readConfigText,
 } from "@caucus/cli-base/config-file";
 import { NODE_SCHEMA, type NodeFlags } from "@caucus/daemon/options";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const SCHEMA = NODE_SCHEMA as AnySchema;
 
@@ -209,7 +209,7 @@ const BROKEN: readonly (readonly [string, RegExp])[] = [
 ];
 
 describe("a configuration file in which something was changed at random", () => {
-  it("is taken, or refused in one line that names it", () => {
+  it("is taken, or refused in one line that names it", async () => {
     const character = fc.oneof(
       fc.constantFrom(..."\"'[]{}=.,#\\\n\r\t -_09azT:"),
       fc.string({ unit: "binary", minLength: 1, maxLength: 1 }),
@@ -219,7 +219,7 @@ describe("a configuration file in which something was changed at random", () => 
       length: fc.nat(6),
       text: fc.array(character, { maxLength: 4 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(FLAT, SECTIONED),
         fc.array(change, { minLength: 1, maxLength: 4 }),

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readKubernetesObject } from "../src/commands/undo/kubernetes-object.ts";
 import { type Bench, contents, withBench } from "./revert-bench.ts";
 
@@ -354,11 +354,11 @@ test("an import replaces a claim, or adds a volume without one, only with the fl
       }
   }));
 
-test("a damaged object is unreadable, or read as another one, but stops nothing", () => {
+test("a damaged object is unreadable, or read as another one, but stops nothing", async () => {
   const whole = builtIn("key", "db");
   assert.deepEqual(readKubernetesObject(whole).owners, [{ kind: "Set", name: "db", uid: "db" }]);
   const at = fc.nat(whole.length - 1);
-  fc.assert(
+  await fc.assert(
     fc.property(at, fc.nat(255), at, (changed, byte, cut) => {
       const damaged = Buffer.from(whole.with(changed, byte));
       assert.equal(typeof readKubernetesObject(damaged).uid, "string");

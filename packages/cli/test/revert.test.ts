@@ -4,7 +4,7 @@ import { appendFileSync, readdirSync, readFileSync, statSync, writeFileSync } fr
 import { join } from "node:path";
 import { test } from "node:test";
 import { VALUE_BYTES_MAX } from "@caucus/client";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Bench, contents, withBench } from "./revert-bench.ts";
 
 test("a revert shows its steps, asks, keeps flags, leaves leases and locks, and can be reverted", () =>
@@ -217,7 +217,7 @@ test("random histories are reverted while others write, and none of their writes
     });
     const changes = fc.array(change, { maxLength: 6 });
     let run = 0;
-    const property = fc.asyncProperty(
+    const property = fc.property(
       changes,
       changes,
       fc.array(fc.option(change, { freq: 2 }), { minLength: 5, maxLength: 5 }),

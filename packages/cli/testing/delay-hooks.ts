@@ -104,12 +104,12 @@ export function delayWrites(): void {
   if (parentPort === null || Object(workerData).fencePath === undefined) return;
   const post = parentPort.postMessage.bind(parentPort);
   const delay = changingDelay();
-  parentPort.postMessage = (...given: Parameters<typeof post>) => {
+  parentPort.postMessage = (...given: unknown[]) => {
     Atomics.wait(cells, 1, 0, delay());
     // A change of the lag ends the wait.
     const lagMs = Atomics.load(cells, 2);
     Atomics.wait(cells, 2, lagMs, lagMs);
-    post(...given);
+    Reflect.apply(post, undefined, given);
   };
 }
 

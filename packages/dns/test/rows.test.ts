@@ -10,7 +10,7 @@ import { eventually, freePorts, needs } from "@caucus/base/testing";
 import { newCheck, newRegistration, type Registry } from "@caucus/registry";
 import { SmallWorld } from "@caucus/registry/testing";
 import { type DecodedPacket, decode, encode, type RecordType } from "dns-packet";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type DnsOptions, type DnsServer, startDnsServer } from "../src/index.ts";
 import { Responder } from "../src/responder.ts";
 import { UdpSockets } from "../src/udp-sockets.ts";
@@ -432,7 +432,7 @@ test("damaged queries get a short refusal, a well-formed answer or none", async 
     const answer = dns.respond(damaged.subarray(0, length), "127.0.0.1", "udp");
     if (answer !== undefined) assert.ok(decode(answer).flag_aa || answer.length <= length);
   });
-  fc.assert(property, { numRuns: 5_000 });
+  await fc.assert(property, { numRuns: 5_000 });
   assert.ok(dns.answered.FORMERR > 100 && dns.answered.NOERROR > 100);
   const claim = Buffer.from("00070100ffff000000000000", "hex");
   assert.equal(Object(decode(await overUdp(claim))).rcode, "FORMERR");

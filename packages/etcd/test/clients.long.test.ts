@@ -89,7 +89,7 @@ test("E3: npm's etcd3 gets all of a long history, once and in order, though its 
     const upstream = connect(member.port, "127.0.0.1");
     for (const socket of [client, upstream]) socket.on("error", () => {});
     client.on("close", () => upstream.destroy()).pipe(upstream);
-    upstream.on("data", (bytes) => {
+    upstream.on("data", (bytes: Buffer) => {
       if (upstream.bytesRead < 30_000 || cuts >= 2) client.write(bytes);
       else if (!client.writableEnded) {
         cuts++;

@@ -87,20 +87,22 @@ function withTheirServer(
   use: (client: GrpcConnection, resets: Promise<number>[]) => Promise<void>,
 ) {
   const resets: Promise<number>[] = [];
-  const server = http2.createServer().on("stream", (stream, { ":path": path }) => {
-    const head = { ":status": 200, "content-type": "application/grpc" };
-    stream.on("error", () => {});
-    resets.push(new Promise((resolve) => stream.on("close", () => resolve(stream.rstCode))));
-    if (path === "/refuse") return stream.close(ERRORS.refusedStream);
-    if (path === "/fail") {
-      const status = { "grpc-status": "5", "grpc-message": "gr%C3%B6%C3%9Fer" };
-      return stream.respond({ ...head, ...status }, { endStream: true });
-    }
-    if (path === "/drain") stream.session?.close();
-    stream.respond(head, { waitForTrailers: true });
-    stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
-    stream.pipe(stream);
-  });
+  const server = http2
+    .createServer()
+    .on("stream", (stream: http2.ServerHttp2Stream, { ":path": path }) => {
+      const head = { ":status": 200, "content-type": "application/grpc" };
+      stream.on("error", () => {});
+      resets.push(new Promise((resolve) => stream.on("close", () => resolve(stream.rstCode))));
+      if (path === "/refuse") return stream.close(ERRORS.refusedStream);
+      if (path === "/fail") {
+        const status = { "grpc-status": "5", "grpc-message": "gr%C3%B6%C3%9Fer" };
+        return stream.respond({ ...head, ...status }, { endStream: true });
+      }
+      if (path === "/drain") stream.session?.close();
+      stream.respond(head, { waitForTrailers: true });
+      stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
+      stream.pipe(stream);
+    });
   return withPort(server, ({ dial }) => use(new GrpcConnection(dial(), options), resets));
 }
 

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
-import { connect as connectHttp2, createServer as createHttp2Server } from "node:http2";
+import {
+  connect as connectHttp2,
+  createServer as createHttp2Server,
+  type ServerHttp2Stream,
+} from "node:http2";
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { test } from "node:test";
@@ -33,7 +37,7 @@ function createHttp2Side(): Http2Side {
   const sessions = new Set<{ close(): void }>();
   let count = 0;
   server.on("session", (session) => sessions.add(session));
-  server.on("stream", (stream) => {
+  server.on("stream", (stream: ServerHttp2Stream) => {
     stream.respond({ ":status": 200 });
     stream.end("over http/2");
   });

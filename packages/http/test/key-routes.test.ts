@@ -1,7 +1,7 @@
 /** The routes whose path is a key and whose body is its value. */
 import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createApi, type Reply } from "./api.ts";
 
 const api = await createApi();
@@ -25,7 +25,7 @@ describe("the value of a key", () => {
   it("H40: a value comes back byte for byte, whatever it is and is called", async () => {
     const types = fc.constantFrom("text/plain", "application/json", "a/b; charset=x", "");
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 50 }), types, async (value, type) => {
+      fc.property(fc.uint8Array({ maxLength: 50 }), types, async (value, type) => {
         const headers = type === "" ? {} : { "content-type": type };
         const written = await api.send("PUT", "/api/kv/bytes", headers, Buffer.from(value));
         assert.equal(written.status, 200, written.text);

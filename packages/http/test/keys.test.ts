@@ -1,7 +1,7 @@
 /** H4: every key of 1 to 4,096 bytes of UTF-8 can be written and read, in the path or in ?key=. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Api, createApi } from "./api.ts";
 
 const api: Api = await createApi();
@@ -61,7 +61,7 @@ test("H4: the keys . and .. go through ?key=", async () => {
 test("H4: any key at random", async () => {
   const key = fc.string({ unit: "grapheme", minLength: 1, maxLength: 40 });
   await fc.assert(
-    fc.asyncProperty(key, (text) => assertRoundTrip(text)),
+    fc.property(key, (text) => assertRoundTrip(text)),
     { numRuns: 50 },
   );
 });

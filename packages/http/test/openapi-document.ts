@@ -73,7 +73,7 @@ function assertNothingHidden(schema: Schema, body: unknown, name: string): void 
   if (properties === undefined || additionalProperties !== undefined) return;
   if (typeof body !== "object" || body === null || Array.isArray(body)) return;
   for (const [field, value] of Object.entries(body)) {
-    const known = properties[field];
+    const known: Schema | undefined = properties[field];
     assert.ok(known, `${name}: the field ${field} is not documented`);
     assertNothingHidden(known, value, name);
   }

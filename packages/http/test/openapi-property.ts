@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startNode } from "@caucus/node";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { FakeKvService } from "../testing/index.ts";
 import { type Api, apiOf, createApi, type Reply } from "./api.ts";
 import { withGossip } from "./gossip-api.ts";
@@ -130,7 +130,7 @@ export async function assertSomeSucceed(): Promise<void> {
   const api = await createApi({ logLevel: { configured: "info", current: "info", set() {} } });
   for (const operation of endingOperations(await documentOf(api))) {
     const statuses: number[] = [];
-    for (const [condition, request] of triesOf(operation)) {
+    for await (const [condition, request] of triesOf(operation)) {
       prepareFake(api.service, condition);
       const { status } = await send(api, operation, request);
       statuses.push(status);
@@ -161,9 +161,10 @@ function isSuccess({ path, responses }: OpenApiOperation, status: number): boole
 }
 
 /** Made ten at a time, since most operations need only a few. */
-function* triesOf(operation: OpenApiOperation): Generator<[string, Request]> {
+async function* triesOf(operation: OpenApiOperation): AsyncGenerator<[string, Request]> {
   const tries = fc.tuple(conditions, requestsOf(operation));
-  for (let seed = 1; seed <= TRIES_MAX / 10; seed++) yield* fc.sample(tries, { seed, numRuns: 10 });
+  for (let seed = 1; seed <= TRIES_MAX / 10; seed++)
+    yield* await fc.sample(tries, { seed, numRuns: 10 });
 }
 
 async function checkOperations(
@@ -174,7 +175,7 @@ async function checkOperations(
 ): Promise<void> {
   for (const operation of endingOperations(await documentOf(api)).filter(isAsked)) {
     await fc.assert(
-      fc.asyncProperty(conditions, requestsOf(operation), async (condition, request) => {
+      fc.property(conditions, requestsOf(operation), async (condition, request) => {
         prepare(condition);
         const reply = await send(api, operation, request);
         const { method } = operation;

@@ -7,7 +7,7 @@ import { type TestContext, test } from "node:test";
 import { encodeRelayed, RELAY_METHOD, RELAY_PATH, RELAY_PROTOCOL } from "@caucus/agent";
 import { eventually } from "@caucus/base/testing";
 import { ERRORS, GrpcConnection, requestHead, unaryCall } from "@caucus/grpc";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { agentBefore, gossiped, standstill, startAgent, startPretender } from "./agent.ts";
 import { startRegistryNode } from "./registry-node.ts";
 
@@ -163,7 +163,7 @@ test("H182: a malformed call is refused or gets an error of the client", async (
   });
   const outcomes = new Set<string>();
   await fc.assert(
-    fc.asyncProperty(message, async (bytes) => {
+    fc.property(message, async (bytes) => {
       const outcome = await unaryCall(relay, HEAD, bytes, { answerBytesMax: 100_000 }).then(
         (answer) => Buffer.from(answer).toString(),
         ({ message }) => message,

@@ -2,7 +2,7 @@
  * Random values that a JSON schema allows. Supports only the keywords that our documents use; add
  * new ones here.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 export interface Schema {
   readonly type?: string | readonly string[];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { validateCommand } from "../src/core/commands.ts";
@@ -231,8 +231,8 @@ test("the limits that only the edge can meet have messages with size and limit",
   );
 });
 
-test("K8: random bytes never throw and never write a key", () => {
-  fc.assert(
+test("K8: random bytes never throw and never write a key", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       if (bytes.length > 10) [bytes[0], bytes[7], bytes[8], bytes[9]] = [1, 0, 0, 2];
       const state = new PendingState(new MapStateStore());

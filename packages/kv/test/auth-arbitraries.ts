@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { limitsBy, type Principal, VERBS } from "../src/index.ts";
 import { AUTH_TABLES, type AuthCommand } from "../src/model/auth-command.ts";
 import { RIGHTS } from "../src/model/rights.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DecodeError } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeCommand, encodeCommand, encodeEnvelope } from "../src/core/command-codec.ts";
 import { OPERATIONS_MAX } from "../src/model/command.ts";
 import { AUTH_RECORD, HOLDINGS_RECORD, QUOTAS_RECORD } from "../src/wire/auth-codec.ts";
@@ -86,8 +86,8 @@ const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => unknown>> = {
   holdings: HOLDINGS_RECORD.decode,
 };
 
-test("K1: commands come back as they were, with and without a session", () => {
-  fc.assert(
+test("K1: commands come back as they were, with and without a session", async () => {
+  await fc.assert(
     fc.property(anyOfAll, maybeTag, (command, session) => {
       assert.deepEqual(decodeCommand(encodeCommand(command, session)), { command, session });
     }),
@@ -101,8 +101,8 @@ const anyStamps = fc.record({
   dateMs: fc.maxSafeNat(),
 });
 
-test("K1: the leader wraps the forwarded bytes, and that is the envelope", () => {
-  fc.assert(
+test("K1: the leader wraps the forwarded bytes, and that is the envelope", async () => {
+  await fc.assert(
     fc.property(
       anyCommand,
       maybeTag,
@@ -153,8 +153,8 @@ test("K31: an envelope of Caucus 0.1.0 is still read", () => {
   });
 });
 
-test("K1: results, records and sessions come back as they were", () => {
-  fc.assert(
+test("K1: results, records and sessions come back as they were", async () => {
+  await fc.assert(
     fc.property(fc.oneof(anyResult, anyTransactResult), anyRecord, (result, record) => {
       assert.deepEqual(decodeResult(encodeResult(result)), result);
       assert.deepEqual(decodeRecord(encodeRecord(record)), record);
@@ -182,8 +182,8 @@ test("K1: results, records and sessions come back as they were", () => {
   );
 });
 
-test("K2: any bytes are decoded or refused with DecodeError, nothing else", () => {
-  fc.assert(
+test("K2: any bytes are decoded or refused with DecodeError, nothing else", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.boolean(), (bytes, plausible) => {
       if (plausible && bytes.length > 1) bytes[0] = 1;
       for (const [name, decode] of Object.entries(DECODERS)) onlyDecodeError(name, decode, bytes);
@@ -192,8 +192,8 @@ test("K2: any bytes are decoded or refused with DecodeError, nothing else", () =
   );
 });
 
-test("K2: truncated commands and results are refused with DecodeError", () => {
-  fc.assert(
+test("K2: truncated commands and results are refused with DecodeError", async () => {
+  await fc.assert(
     fc.property(
       anyOfAll,
       maybeTag,

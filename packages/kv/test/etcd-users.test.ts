@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { findLapsedClaims, limitsBy, type Principal, permissionsOf } from "../src/index.ts";
 import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
 
@@ -66,9 +66,9 @@ test("K140: only with the setting is a certificate its namesake, and do users sh
   assert.equal(secured.outcome(byCertificate("app"), revoking(1n)), "ok");
 });
 
-test("K140: a user of etcd attaches a key only to a lease all of whose keys it may write", () => {
+test("K140: a user of etcd attaches a key only to a lease all of whose keys it may write", async () => {
   const letters = fc.subarray([..."abcdefg"]);
-  fc.assert(
+  await fc.assert(
     fc.property(letters, letters, (own, held) => {
       const secured = withUsers({ app: `${own.join("")}z` });
       secured.store(SETTING);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { currentRevision } from "../src/core/keys/query.ts";
 import { listLeases } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
@@ -31,10 +31,10 @@ function stateAfter(commands: readonly Command[], written = 0, level = 8): Pendi
   return state;
 }
 
-test("K114: leases that expire together leave the same bytes as one after the other", () => {
+test("K114: leases that expire together leave the same bytes as one after the other", async () => {
   let several = 0;
   const commands = fc.array(anyLeaseCommand, { minLength: 30, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(commands, fc.nat(90), anyExpiry, (before, written, expiry) => {
       const [together, apart] = [stateAfter(before, written), stateAfter(before, written)];
       const revision = currentRevision(together);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { isSwept } from "../src/core/history/compaction.ts";
@@ -44,9 +44,9 @@ function hashOf(
 
 const commands = fc.array(anyCommand, { minLength: 5, maxLength: 30 });
 
-test("K70: the hash of some revisions stays the same, whatever is written, compacted and swept later", () => {
+test("K70: the hash of some revisions stays the same, whatever is written, compacted and swept later", async () => {
   let [compared, compacted] = [0, 0];
-  fc.assert(
+  await fc.assert(
     fc.property(commands, commands, fc.nat(), fc.nat(), (first, second, from, to) => {
       const state = newState();
       for (const command of first) apply(state, command);

@@ -1,7 +1,7 @@
 /** What can be read of the past, what a compaction leaves, and the limits that a history needs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { isSwept } from "../src/core/history/compaction.ts";
@@ -50,8 +50,8 @@ for (const { level, runs } of [
   });
 }
 
-test("K40: once swept, a compacted state holds what a state without the past would hold", () => {
-  fc.assert(
+test("K40: once swept, a compacted state holds what a state without the past would hold", async () => {
+  await fc.assert(
     fc.property(anyHistory(LEVEL.level), (list) => {
       const state = newState();
       for (const { command } of list) apply(state, command);

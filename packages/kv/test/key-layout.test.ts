@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expiryKey, nodeKey, nodeLabel, parseExpiryKey } from "../src/model/key-layout.ts";
 import { compareBytes } from "../src/model/key-range.ts";
 
-test("numbers in state keys come back, and keys have the order of their numbers", () => {
+test("numbers in state keys come back, and keys have the order of their numbers", async () => {
   const number = fc.maxSafeNat();
-  fc.assert(
+  await fc.assert(
     fc.property(number, number, number, number, (time, session, otherTime, otherSession) => {
       const key = expiryKey(time, session);
       assert.deepEqual(parseExpiryKey(key), { expiresAtMs: time, session });

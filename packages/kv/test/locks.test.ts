@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8, latin1 } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import { decodeCommand, encodeCommand, encodeEnvelope } from "../src/core/command-codec.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
@@ -77,7 +77,7 @@ test("claims have the keys that the clients of etcd use", () => {
   assert.equal(latin1(claimKey(lock, 2n ** 64n - 4n)), "jobs/-4");
 });
 
-test("K71 K72: whatever writes the claims, the oldest one holds the lock, and only it can write", () => {
+test("K71 K72: whatever writes the claims, the oldest one holds the lock, and only it can write", async () => {
   const commands = LEASES.flatMap((lease): Command[] => [
     { kind: "acquire-lock", lock, lease, value, mayWait: true },
     { kind: "acquire-lock", lock, lease, value, mayWait: false },
@@ -106,7 +106,7 @@ test("K71 K72: whatever writes the claims, the oldest one holds the lock, and on
     for (const lease of LEASES) apply(state, revoke(lease));
     assert.deepEqual(state.scan({ from: encodeUtf8("p"), to: encodeUtf8("r"), limit: 1 }), []);
   };
-  fc.assert(fc.property(fc.array(fc.constantFrom(...commands), { minLength: 30 }), play));
+  await fc.assert(fc.property(fc.array(fc.constantFrom(...commands), { minLength: 30 }), play));
 });
 
 test("K71: a key that loses its lease is no claim, and its token never counts again", () => {

@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
@@ -20,8 +20,8 @@ import { MapStateStore } from "./map-state-store.ts";
 
 const steps = fc.array(fc.record({ command: anyCommand, write: fc.boolean() }), { maxLength: 60 });
 
-test("K4 K5 K6 K7 K26: random commands give the answers and the state of a naive model", () => {
-  fc.assert(
+test("K4 K5 K6 K7 K26: random commands give the answers and the state of a naive model", async () => {
+  await fc.assert(
     fc.property(steps, anyKey, (list, prefix) => {
       const store = new MapStateStore();
       const model = new StateModel(1);
@@ -55,8 +55,8 @@ test("K4 K5 K6 K7 K26: random commands give the answers and the state of a naive
   );
 });
 
-test("K4: the state does not depend on how entries are grouped into writes", () => {
-  fc.assert(
+test("K4: the state does not depend on how entries are grouped into writes", async () => {
+  await fc.assert(
     fc.property(steps, (list) => {
       const [grouped, single] = [new MapStateStore(), new MapStateStore()];
       let pending = new PendingState(grouped);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PendingState } from "../src/core/pending-state.ts";
 import { compareBytes, prefixEnd } from "../src/model/key-range.ts";
 import type { StateReader } from "../src/model/state-store.ts";
@@ -11,9 +11,9 @@ const maybe = <T>(of: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> =>
   fc.option(of, { nil: undefined });
 const anyChange = fc.record({ key: anyKey, value: maybe(anyValue), pending: fc.boolean() });
 
-test("K16: reads through pending changes are reads of the state after them", () => {
+test("K16: reads through pending changes are reads of the state after them", async () => {
   const range = fc.record({ from: anyKey, to: maybe(anyKey), limit: fc.nat({ max: 6 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyChange, { maxLength: 30 }), range, (changes, bounds) => {
       const [base, whole] = [new MapStateStore(), new MapStateStore()];
       for (const change of changes.filter(({ pending }) => !pending)) {
@@ -38,8 +38,8 @@ test("K16: reads through pending changes are reads of the state after them", () 
   );
 });
 
-test("the end of a prefix is above all its keys and nothing else", () => {
-  fc.assert(
+test("the end of a prefix is above all its keys and nothing else", async () => {
+  await fc.assert(
     fc.property(anyKey, anyKey, (prefix, key) => {
       const end = prefixEnd(prefix);
       const inside =

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { COUNTED_KEYS_MAX } from "../src/core/auth/quota-records.ts";
 import { findKeys } from "../src/core/keys/find-keys.ts";
 import { type Command, prefixEnd, readQuotas } from "../src/index.ts";
@@ -44,9 +44,9 @@ test("K84: a quota refuses only what raises a sum of its own prefix above the li
   assert.equal(outcome(put("a/3", "")), "ok");
 });
 
-test("K84: the sums are exact after any commands, and what fits is executed as without a quota", () => {
+test("K84: the sums are exact after any commands, and what fits is executed as without a quota", async () => {
   const commands = fc.array(fc.oneof(anyCommand, anyLeaseCommand, anyTransact), { minLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(commands, (all) => {
       const [limited, free] = [new SecuredState(), new SecuredState()];
       limited.apply(ROOT, quota("", 0, 3));

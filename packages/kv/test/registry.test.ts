@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8, latin1 } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HEAD_KEY, readInstance, readServiceName } from "../src/core/registry/registry-records.ts";
 import {
   type Check,
@@ -124,7 +124,7 @@ test("V18: from level 10 on, the id of a check has one holder on its node", () =
   }
 });
 
-test("V18: the index of a node's checks decides as a search does, without one, and goes with the node", (t) => {
+test("V18: the index of a node's checks decides as a search does, without one, and goes with the node", async (t) => {
   const name = fc.constantFrom("p", "q", "r", "s");
   const command = fc.oneof(
     fc
@@ -150,7 +150,7 @@ test("V18: the index of a node's checks decides as a search does, without one, a
   };
   const agree = (old: RegistryCommand[], commands: RegistryCommand[]) =>
     assert.deepEqual(outcomesAt(11, old, commands), outcomesAt(10, old, commands));
-  fc.assert(fc.property(fc.array(command), fc.array(command, { minLength: 8 }), agree), {
+  await fc.assert(fc.property(fc.array(command), fc.array(command, { minLength: 8 }), agree), {
     numRuns: 40,
   });
 });
@@ -327,7 +327,7 @@ test("K123: late claims, marks, reports and removals do nothing", () => {
   );
 });
 
-test("K124: pages of a changing state add up to the state of their head", () => {
+test("K124: pages of a changing state add up to the state of their head", async () => {
   const many = Array.from({ length: 700 }, (_, at) => register("a", `i${at}`, `s${at % 7}`));
   const { run, state } = registry(claim("a"), ...many);
   const change = fc.tuple(fc.nat(800), fc.nat(8), fc.boolean());
@@ -358,7 +358,7 @@ test("K124: pages of a changing state add up to the state of their head", () => 
       assert.deepEqual(copy, new Map(rows.map(({ key, value }) => [latin1(key), latin1(value)])));
     },
   );
-  fc.assert(property, { numRuns: 10 });
+  await fc.assert(property, { numRuns: 10 });
 });
 
 test("K124: no cursor leads to keys or tokens, and an older state gives no page", () => {

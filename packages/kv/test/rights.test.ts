@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   applyEnvelope,
   authorize,
@@ -94,7 +94,7 @@ test("K81: no part of a command gets around its rights, and nothing of a refused
   assert.equal(secured.outcome(w, nested(PUT)), "ok");
 });
 
-test("K81: a range is allowed exactly if each key in it is", () => {
+test("K81: a range is allowed exactly if each key in it is", async () => {
   const anyRange = fc.tuple(fc.integer({ min: 1, max: 8 }), fc.integer({ min: 1, max: 4 }));
   const rangeOf = ([from, length]: [number, number]) => ({
     from: Uint8Array.of(from),
@@ -102,7 +102,7 @@ test("K81: a range is allowed exactly if each key in it is", () => {
   });
   const keysOf = ([from, length]: [number, number]): number[] =>
     Array.from({ length }, (_, place) => Math.min(9, from + place));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyRange, { maxLength: 5 }), anyRange, (granted, wanted) => {
       const secured = new SecuredState();
       const r = secured.user(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
@@ -133,7 +133,7 @@ test("K4: refusals that a session stores have the same text in every build", () 
   );
 });
 
-test("K10: under any order, loss and repetition each sequence is executed at most once", () => {
+test("K10: under any order, loss and repetition each sequence is executed at most once", async () => {
   const tags = fc.array(
     fc.record({
       session: fc.integer({ min: 0, max: 1 }),
@@ -141,7 +141,7 @@ test("K10: under any order, loss and repetition each sequence is executed at mos
     }),
     { maxLength: 60 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(tags, fc.integer({ min: 0, max: 4 }), (list, lag) => {
       const replica = new Replica();
       const sessions = [replica.open(), replica.open()];

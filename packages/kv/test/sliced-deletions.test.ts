@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8, finishSteps, latin1 } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   applyEnvelope,
   type Command,
@@ -122,7 +122,7 @@ const keysAt = (state: StateReader, range: KeyRange, revision?: number) =>
     latin1(record.value),
   ]);
 
-test("K190, K191: slices give the answers, the reads and at last the state of a deletion at once", () => {
+test("K190, K191: slices give the answers, the reads and at last the state of a deletion at once", async () => {
   const seen = { begun: 0, touches: 0, between: 0 };
   const steps = fc.array(fc.tuple(anyStep, anyRange), { minLength: 30, maxLength: 70 });
   const property = fc.property(steps, (all) => {
@@ -163,7 +163,7 @@ test("K190, K191: slices give the answers, the reads and at last the state of a 
     for (const [revision, result] of results)
       assert.deepEqual(resultOfDeletion(sliced.state, revision), result);
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
   assert.ok(Math.min(...Object.values(seen)) > 30, JSON.stringify(seen));
 });
 

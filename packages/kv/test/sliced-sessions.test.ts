@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readConsulSession } from "../src/core/consul/session-records.ts";
 import { readRegistryNode } from "../src/core/registry/registry-records.ts";
 import { type Command, getRecord, openDeletion } from "../src/index.ts";
@@ -46,7 +46,7 @@ function markDown({ state }: SecuredState): Command {
   return { kind: "mark-node", node: "n", ifVersion, state: "down", downAtMs: 1, silentMs: 0 };
 }
 
-test("K196: a session ends beside an open deletion, as it would after one at once", () => {
+test("K196: a session ends beside an open deletion, as it would after one at once", async () => {
   const anyId = fc.constantFrom(...IDS);
   const anyBehavior = fc.constantFrom("release", "delete" as const);
   const anyEnd = fc.oneof(
@@ -91,7 +91,7 @@ test("K196: a session ends beside an open deletion, as it would after one at onc
     sliced.finish();
     assert.deepEqual(contentOf(sliced), contentOf(model));
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 test("K196: a node goes down beside an open deletion, also with many held keys and no disk space", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DecodeError } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { StateRecord } from "../src/model/state-store.ts";
 import { SnapshotChunkReader, SnapshotChunkWriter } from "../src/wire/snapshot-codec.ts";
 import { anyKey, anyValue } from "../testing/arbitraries.ts";
@@ -30,8 +30,8 @@ function readAll(chunks: readonly Uint8Array[]): StateRecord[] {
   return records;
 }
 
-test("K17: a snapshot comes back whole, in chunks of any size", () => {
-  fc.assert(
+test("K17: a snapshot comes back whole, in chunks of any size", async () => {
+  await fc.assert(
     fc.property(anyStore, fc.integer({ min: 1, max: 60 }), (store, bytesMax) => {
       const copy = new MapStateStore();
       copy.write(readAll(chunksOf(store, bytesMax)));
@@ -40,8 +40,8 @@ test("K17: a snapshot comes back whole, in chunks of any size", () => {
   );
 });
 
-test("K18: a flipped bit, a lost, repeated, swapped or cut chunk is refused", () => {
-  fc.assert(
+test("K18: a flipped bit, a lost, repeated, swapped or cut chunk is refused", async () => {
+  await fc.assert(
     fc.property(anyStore, fc.nat(), fc.nat(), fc.nat({ max: 4 }), (store, place, bit, fault) => {
       const chunks = chunksOf(store, 8);
       const at = place % chunks.length;
@@ -76,8 +76,8 @@ test("K18: chunks of two snapshots, or some of one, do not make a snapshot", () 
   assert.throws(() => readAll(first.slice(0, 3)), /incomplete: it ends after 3 chunks/);
 });
 
-test("K18: random bytes and records out of order throw only DecodeError", () => {
-  fc.assert(
+test("K18: random bytes and records out of order throw only DecodeError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       assert.throws(() => new SnapshotChunkReader().read(bytes), DecodeError);
     }),

@@ -1,5 +1,5 @@
 /** Generators of random commands, records and results for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command, Condition, Operation, SessionTag } from "../src/model/command.ts";
 import type { KeyRecord } from "../src/model/record.ts";
 import type { CommandResult } from "../src/model/result.ts";

@@ -3,7 +3,7 @@
  * can be read of the past, with a model that keeps all of it.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { recordsOf } from "../src/core/history/event-records.ts";
@@ -73,7 +73,7 @@ export async function checkHistory(
 ): Promise<HistoryCounts> {
   const counts = { compactions: 0, revisions: 0, expiries: 0, disposals: 0 };
   await fc.assert(
-    fc.asyncProperty(anyHistory(level), async (steps) => {
+    fc.property(anyHistory(level), async (steps) => {
       await empty(harness);
       await play(harness, level, steps, counts);
     }),

@@ -1,5 +1,5 @@
 /** Generators of random commands on leases, which exist since state level 3. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ExpireLeases, LeaseCommand } from "../src/model/lease-command.ts";
 import { anyKey, anyValue, record } from "./arbitraries.ts";
 import { anyKeyCondition } from "./transact-arbitraries.ts";

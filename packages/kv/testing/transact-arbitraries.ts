@@ -1,5 +1,5 @@
 /** Generators of random transactions and their results. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { KeySelection } from "../src/model/key-range.ts";
 import type { CommandResult, OperationResult } from "../src/model/result.ts";
 import type { KeyCondition, KeyOperation, Txn } from "../src/model/txn.ts";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, readCounters, type StateReader, THRESHOLDS } from "@caucus/kv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { SinkState, WatchEvent, WatchMessage, WatchRequest } from "../src/api/key-watch.ts";
 import { WatchHub } from "../src/watch/watch-hub.ts";
 import { MemoryKeyValues } from "../testing/index.ts";
@@ -325,17 +325,17 @@ const limits = fc.record({
   cacheBytes: fc.constantFrom(1, 10_000, 1_000_000),
 });
 
-test("N75, N76, N77: every watch gets its events once, in order and whole, and no mark is early", (t) => {
+test("N75, N76, N77: every watch gets its events once, in order and whole, and no mark is early", async (t) => {
   const { nearRevisionsMax, watch } = THRESHOLDS;
   t.after(() => Object.assign(THRESHOLDS, { nearRevisionsMax, watch }));
   const actions = fc.array(action, { minLength: 20, maxLength: 200, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(actions, limits, fc.constantFrom(0, 32), (steps, drawn, near) => {
       Object.assign(THRESHOLDS, { nearRevisionsMax: near, watch: drawn });
       const world = new World();
       for (const next of steps) world.run(next);
       world.finish();
     }),
-    { numRuns: 150, includeErrorInReport: true },
+    { numRuns: 150 },
   );
 });

@@ -1,5 +1,5 @@
 /** Generators of random messages, entries and configurations for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Configuration, Member, SnapshotMeta } from "../src/core/configuration.ts";
 import type { Entry } from "../src/core/entry.ts";
 import type { Message, ReadContext } from "../src/core/message.ts";

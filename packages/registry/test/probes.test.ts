@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { createServer as createHttp2Server } from "node:http2";
+import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:http2";
 import {
   type AddressInfo,
   createServer as createTcpServer,
@@ -72,7 +72,7 @@ test("an HTTP check sends what it was told, follows no redirect unless told, and
 });
 
 test("a TCP check passes if it connects, and a gRPC check only for SERVING", async (t) => {
-  const server = createHttp2Server().on("stream", async (stream) => {
+  const server = createHttp2Server().on("stream", async (stream: ServerHttp2Stream) => {
     const service = Buffer.concat(await stream.toArray()).toString("utf8", 7);
     const code = service === "unknown" ? "5" : "0";
     stream.respond({ ":status": 200 }, { waitForTrailers: true });
@@ -176,7 +176,7 @@ test("V8: a redirect passes the rule for addresses, and takes no credentials to 
 });
 
 test("V17: a push or a flood ends with its own check", async (t) => {
-  const pushing = createHttp2Server().on("stream", (stream) => {
+  const pushing = createHttp2Server().on("stream", (stream: ServerHttp2Stream) => {
     stream.on("error", () => {});
     if (stream.pushAllowed) {
       stream.pushStream({ ":path": "/x" }, (_error, pushed) =>

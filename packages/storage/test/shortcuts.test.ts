@@ -6,7 +6,7 @@ import { needs } from "@caucus/base/testing";
 import * as kv from "@caucus/kv";
 import { EventIndex, isInside, KeyCounts } from "@caucus/kv";
 import { type EngineName, openMemoryStorage, openStorage } from "@caucus/storage";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ENGINES, settled, stateStoreAccess } from "./harness.ts";
 import { inDirectory } from "./with-storage.ts";
 
@@ -104,7 +104,7 @@ async function check(engine: EngineName, directory: string): Promise<void> {
     await access.flip(generation);
   };
   const actions = fc.array(anyAction, { minLength: 80, maxLength: 120 });
-  const property = fc.asyncProperty(fc.integer({ min: 1, max: 5 }), actions, async (size, all) => {
+  const property = fc.property(fc.integer({ min: 1, max: 5 }), actions, async (size, all) => {
     await install([]);
     raise(access.store);
     let [counts, index] = [new KeyCounts(access.store, size), indexOf(access.store, size)];

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { manifests } from "./manifests.ts";
 import { Repository } from "./repository.ts";
 
-const GOOD = { version: "0.1.0", license: "MIT", engines: { node: "^20.19 || >=22.12" } };
+const GOOD = { version: "0.1.0", license: "MIT", engines: { node: ">=26.1" } };
 const LOCK = { packages: { "node_modules/fastify": { license: "MIT" } } };
 
 interface Changes {

@@ -1,6 +1,6 @@
 import type { Manifest, Problem, Repository } from "./repository.ts";
 
-const NODE_RANGE = "^20.19 || >=22.12";
+const NODE_RANGE = ">=26.1";
 /** Licences of dependencies that need no further approval. */
 const ALLOWED_LICENCES: ReadonlySet<string> = new Set([
   "0BSD",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { KeyStatus, KeyValueUpdate, NodeDelta } from "./delta.ts";
 import { heldBytes, NodeState } from "./node-state.ts";
 
@@ -47,8 +47,8 @@ function contentsOf(state: NodeState): unknown {
   return { maxVersion, lastGcVersion, heartbeat, entries: [...state.entries()] };
 }
 
-test("G10: whatever is applied, (last collected, max) never goes back, and a refusal changes nothing", () => {
-  fc.assert(
+test("G10: whatever is applied, (last collected, max) never goes back, and a refusal changes nothing", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), fc.nat(600), (steps, roomBytes) => {
       const state = new NodeState(id);
       let nowMs = 0;

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compareUtf8, isWellFormed } from "./text-order.ts";
 
-test("texts are ordered as their UTF-8 bytes are", () => {
+test("texts are ordered as their UTF-8 bytes are", async () => {
   const text = fc.string({
     unit: fc.constantFrom("a", "b", "é", "\ud7ff", "\ue000", "\ufffd", "😀"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (a, b) => {
       const expected = Buffer.compare(Buffer.from(a), Buffer.from(b));
       assert.equal(Math.sign(compareUtf8(a, b)), expected);

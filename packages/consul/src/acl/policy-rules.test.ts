@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { POLICY_BYTES_MAX, readPolicy } from "./policy-rules.ts";
 
 const lines = (text: string) =>
@@ -78,9 +78,9 @@ const DAMAGE = fc.constantFrom(
   ...'x| |\n|"|\\|\\U0011|{|}|[|]|=|:|,|<<A\n|-|0x|null'.split("|"),
 );
 
-test("a random policy gives its rules, and a damaged one is refused or keeps the level of each", () => {
+test("a random policy gives its rules, and a damaged one is refused or keeps the level of each", async () => {
   const counts = { read: 0, refused: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(
       RULES,
       fc.boolean(),

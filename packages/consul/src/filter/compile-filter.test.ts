@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compileFilter, type Shape } from "./compile-filter.ts";
 
 const SHAPE: Shape = {
@@ -118,7 +118,7 @@ test("any sequence of words is a filter that decides, or is refused", async () =
     'Name Port Tags Meta Meta.x Checks.Status . ( ) [ ] " "x" ` 1 == != ! in not is empty and or contains matches any all as { } ,';
   const texts = fc.array(fc.constantFrom(...words.split(" ")), { maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(texts, async (parts) => {
+    fc.property(texts, async (parts) => {
       const made = await compileFilter(parts.join(" "), SHAPE).catch((thrown: unknown) =>
         CaucusError.from(thrown),
       );

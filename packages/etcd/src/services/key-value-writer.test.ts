@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encode } from "../calls/method.ts";
 import { RangeResponseSchema } from "../generated/rpc_pb.ts";
 import { encodeKeyValues } from "./key-value-writer.ts";
@@ -21,8 +21,8 @@ const entry = fc.record({
   }),
 });
 
-test("records are written as the protobuf library writes them", () => {
-  fc.assert(
+test("records are written as the protobuf library writes them", async () => {
+  await fc.assert(
     fc.property(fc.array(entry, { maxLength: 4 }), (entries) => {
       const expected = encode(RangeResponseSchema, { kvs: entries.map(keyValueOf) });
       assert.deepEqual(new Uint8Array(encodeKeyValues(2, entries)), expected);

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LeaseRecord } from "@caucus/kv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LeaseClock } from "./lease-clock.ts";
 
 const LEASE = 7n;
@@ -171,8 +171,8 @@ const anySchedule: fc.Arbitrary<Schedule> = fc
     return { ...rest, ttlMs, renewEveryMs, renewUntilMs: renewals * renewEveryMs };
   });
 
-test("N80 N81: a lease ends neither early nor never, whoever leads for however long", () => {
-  fc.assert(
+test("N80 N81: a lease ends neither early nor never, whoever leads for however long", async () => {
+  await fc.assert(
     fc.property(anySchedule, (schedule) => {
       // With reigns of less than half a second only, there is no leader in this sense.
       fc.pre(schedule.reigns.some(({ lengthMs }) => lengthMs >= 500));

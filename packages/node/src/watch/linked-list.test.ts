@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Linked, LinkedList } from "./linked-list.ts";
 
 interface Item extends Linked<Item> {
   readonly id: number;
 }
 
-test("linked lists keep their order, whatever is added, moved and deleted", () => {
+test("linked lists keep their order, whatever is added, moved and deleted", async () => {
   const step = fc.tuple(fc.boolean(), fc.constantFrom(0, 1), fc.nat(7));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100, size: "max" }), (steps) => {
       const lists = [new LinkedList<Item>(), new LinkedList<Item>()] as const;
       const models = [new Set<number>(), new Set<number>()] as const;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isInside, type KeyRange, keyAfter, prefixEnd } from "@caucus/kv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RangeIndex } from "./range-index.ts";
 
 const key = fc
@@ -14,9 +14,9 @@ const range: fc.Arbitrary<KeyRange> = fc.oneof(
   fc.tuple(key, fc.option(key, { nil: undefined })).map(([from, to]) => ({ from, to })),
 );
 
-test("the index finds the ranges that contain a key, also after others were removed", () => {
+test("the index finds the ranges that contain a key, also after others were removed", async () => {
   const ranges = fc.array(fc.tuple(range, fc.boolean()), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(ranges, key, (items, sought) => {
       const index = new RangeIndex<number>();
       items.forEach(([each], place) => void index.add(each, place));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Configuration, EMPTY_CONFIGURATION } from "./configuration.ts";
 import { quorumValue, quorumVote } from "./joint.ts";
 
@@ -24,8 +24,8 @@ function bruteForce(voters: string[], reachedBy: (key: string) => number): numbe
   return 0;
 }
 
-test("R6: a joint quorum is a majority of both halves", () => {
-  fc.assert(
+test("R6: a joint quorum is a majority of both halves", async () => {
+  await fc.assert(
     fc.property(someKeys, fc.subarray(keys), values, (voters, outgoing, given) => {
       const reachedBy = (key: string): number => given[key] ?? 0;
       const halves = outgoing.length === 0 ? [voters] : [voters, outgoing];
@@ -44,8 +44,8 @@ test("R9: votes under keys outside the configuration have no weight", () => {
   assert.equal(quorumVote(configuration(["a", "b", "c"], []), votes), "pending");
 });
 
-test("a vote is won, lost or pending as the halves are", () => {
-  fc.assert(
+test("a vote is won, lost or pending as the halves are", async () => {
+  await fc.assert(
     fc.property(
       someKeys,
       fc.subarray(keys),

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { ByteReader, ByteWriter, DecodeError, InvariantViolation } from "@caucus/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   configuration,
   entry,
@@ -105,8 +105,8 @@ function decodesOrRefuses(decode: (bytes: Uint8Array) => unknown, bytes: Uint8Ar
 }
 
 describe("round trips", () => {
-  it("every configuration, snapshot meta, snapshot header and entry comes back as it was", () => {
-    fc.assert(
+  it("every configuration, snapshot meta, snapshot header and entry comes back as it was", async () => {
+    await fc.assert(
       fc.property(configuration, snapshotMeta, snapshotHeader, entry, (a, b, c, d) => {
         assert.deepEqual(decodeConfiguration(encodeConfiguration(a)), a);
         assert.deepEqual(decodeSnapshotMeta(encodeSnapshotMeta(b)), b);
@@ -118,9 +118,9 @@ describe("round trips", () => {
     );
   });
 
-  it("every kind of message comes back as it was", () => {
+  it("every kind of message comes back as it was", async () => {
     const seen = new Set<MessageKind>();
-    fc.assert(
+    await fc.assert(
       fc.property(frame, ({ header, messages }) => {
         for (const message of messages) seen.add(message.kind);
         assert.deepEqual(messagesOf(encodeMessages(header, messages), header), messages);
@@ -133,8 +133,8 @@ describe("round trips", () => {
 
 describe("damaged and newer bytes", () => {
   for (const { name, valid, decode } of FORMATS) {
-    it(`a cut ${name} is refused at every length`, () => {
-      fc.assert(
+    it(`a cut ${name} is refused at every length`, async () => {
+      await fc.assert(
         fc.property(
           valid,
           fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
@@ -146,9 +146,9 @@ describe("damaged and newer bytes", () => {
       );
     });
 
-    it(`a damaged ${name} and random bytes throw nothing but DecodeError`, () => {
+    it(`a damaged ${name} and random bytes throw nothing but DecodeError`, async () => {
       const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
-      fc.assert(
+      await fc.assert(
         fc.property(valid, damage, fc.uint8Array({ maxLength: 200 }), (bytes, hits, random) => {
           const damaged = bytes.slice();
           for (const [at, value] of hits) damaged[at % damaged.length] = value;
@@ -160,8 +160,8 @@ describe("damaged and newer bytes", () => {
       );
     });
 
-    it(`a newer ${name} and bytes after the end are refused`, () => {
-      fc.assert(
+    it(`a newer ${name} and bytes after the end are refused`, async () => {
+      await fc.assert(
         fc.property(valid, (bytes) => {
           const version = bytes[0] as number;
           assert.throws(() => decode(Uint8Array.of(version + 1, ...bytes.subarray(1))), {

@@ -15,7 +15,9 @@ async function errorOfCall(
   host: string,
   serve: (stream: ServerHttp2Stream) => void,
 ): Promise<CaucusError | undefined> {
-  const server = createServer().on("stream", (stream) => serve(stream.on("error", () => {})));
+  const server = createServer().on("stream", (stream) =>
+    serve(stream.on("error", () => {}) as ServerHttp2Stream),
+  );
   t.after(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const address = `${host}:${(server.address() as AddressInfo).port}`;

@@ -3,12 +3,7 @@
  * CA's certificate. The copies differ in their bytes, but have the same name and key, so each
  * verifies what the others have issued.
  */
-import {
-  createHash,
-  generateKeyPairSync,
-  type KeyObject,
-  type KeyPairKeyObjectResult,
-} from "node:crypto";
+import { createHash, generateKeyPairSync, type KeyObject } from "node:crypto";
 import { CaucusError } from "@caucus/base";
 import { type ClusterSecret, formatKeyId, type Secret } from "../secrets/secret.ts";
 import type { SecretRing } from "../secrets/secret-ring.ts";
@@ -132,6 +127,6 @@ function authorityOf({ authorityPublicKey, keyId }: Authority): CertificateConte
   return { name: `Caucus secret ${formatKeyId(keyId)}`, publicKey: authorityPublicKey };
 }
 
-function createKeyPair(): KeyPairKeyObjectResult {
+function createKeyPair(): Record<"publicKey" | "privateKey", KeyObject> {
   return generateKeyPairSync("ec", { namedCurve: "P-256" });
 }

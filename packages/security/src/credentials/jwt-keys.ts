@@ -3,8 +3,8 @@ import {
   createPublicKey,
   createSecretKey,
   hash,
-  type JsonWebKey,
   type KeyObject,
+  type webcrypto,
 } from "node:crypto";
 import type { JwtAlgorithm } from "./jwt-config.ts";
 
@@ -59,6 +59,8 @@ function keysOfSet(text: string, purposes: readonly unknown[]): JwtKey[] {
   if (usable.length === 0 && offered.length > 0) throw new Error("a key is damaged");
   return usable;
 }
+
+type JsonWebKey = webcrypto.JsonWebKey & { readonly kid?: unknown };
 
 /** Undefined for a key that can't be read, which must not take the others with it (RFC 7517 §5). */
 function keyOfJwk(key: JsonWebKey): JwtKey | undefined {

@@ -110,6 +110,7 @@ const ATTACKS: Partial<Record<JwtRefusal, Record<string, string>>> = {
     "no exp": first.sign({ exp: undefined }),
     "exp null": first.sign({ exp: null }),
     "exp as text": first.sign({ exp: String(NOW_SECONDS + 600) }),
+    "infinite exp": edited(/"exp":\d+/, '"exp":1e999'),
     "nbf as text": first.sign({ nbf: "1" }),
     "no subject": first.sign({ sub: undefined }),
     "a number as subject": first.sign({ sub: 7 }),
@@ -122,7 +123,6 @@ const ATTACKS: Partial<Record<JwtRefusal, Record<string, string>>> = {
   jwt_lifetime: {
     "25 hours": first.sign({ exp: NOW_SECONDS + 25 * 3_600 }),
     "exp in ms": first.sign({ exp: Date.now() }),
-    infinite: edited(/"exp":\d+/, '"exp":1e999'),
   },
   jwt_not_yet_valid: {
     "in five minutes": first.sign({ nbf: NOW_SECONDS + 300 }),

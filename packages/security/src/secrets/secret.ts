@@ -8,9 +8,9 @@ import {
   createPublicKey,
   ECDH,
   hkdfSync,
-  type JsonWebKey,
   type KeyObject,
   randomBytes,
+  type webcrypto,
 } from "node:crypto";
 import { CaucusError } from "@caucus/base";
 import { decodeCheckedText, encodeCheckedText } from "./checked-text.ts";
@@ -119,7 +119,7 @@ function derive(key: Buffer, label: string, length: number): Buffer {
   return Buffer.from(hkdfSync("sha256", key, "", `caucus 1 ${label}`, length));
 }
 
-function jwkOf(compressedPoint: Buffer): JsonWebKey {
+function jwkOf(compressedPoint: Buffer): webcrypto.JsonWebKey {
   const point = ECDH.convertKey(compressedPoint, CURVE) as Buffer;
   const [x, y] = [point.toString("base64url", 1, 33), point.toString("base64url", 33)];
   return { kty: "EC", crv: "P-256", x, y };

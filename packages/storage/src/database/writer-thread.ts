@@ -78,7 +78,7 @@ function write(group: readonly GroupWriteRequest[]): { durable: boolean; duratio
   return { durable: synced, durationMs };
 }
 
-function reply(message: WriterReply | number, transfer?: ArrayBuffer[]): void {
+function reply(message: WriterReply | number, transfer: ArrayBuffer[] = []): void {
   port?.postMessage(message, transfer);
 }
 

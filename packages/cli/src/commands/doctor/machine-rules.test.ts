@@ -4,9 +4,9 @@ import { runtimeWarnings } from "@caucus/daemon/machine";
 import { judgeSpace } from "./machine-rules.ts";
 
 test("versions of Node.js without the fixes are told from those with them", () => {
-  for (const version of ["20.20.2", "22.23.1", "23.11.0", "24.9.0", "24.18.0", "25.9.0", "26.5.0"])
+  for (const version of ["26.1.0", "26.5.0"])
     assert.equal(runtimeWarnings(`v${version}`).length, 1, version);
-  for (const version of ["22.23.2", "24.18.1", "24.100.0", "26.5.1", "27.0.0"])
+  for (const version of ["26.5.1", "26.10.0", "27.0.0"])
     assert.deepEqual(runtimeWarnings(`v${version}`), [], version);
 });
 

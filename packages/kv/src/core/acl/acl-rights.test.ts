@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ACL_LEVELS, type AclRule } from "../../model/consul-acl.ts";
 import { aclAllows, aclRightsOf } from "./acl-rights.ts";
 
@@ -17,7 +17,7 @@ function plainly(rules: readonly AclRule[], name: string, access: string): boole
   return best?.level === "write" || best?.level === access;
 }
 
-function forAll(
+async function forAll(
   resource: "key" | "service",
   names: fc.Arbitrary<string>,
   check: (ours: boolean, theirs: boolean) => void,
@@ -28,7 +28,7 @@ function forAll(
     isPrefix: fc.boolean(),
     level: fc.constantFrom(...ACL_LEVELS),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(rule), names, fc.constantFrom("read", "write"), (rules, name, access) =>
       check(
         aclAllows(aclRightsOf("", rules), { resource, access, name }),
@@ -39,13 +39,13 @@ function forAll(
   );
 }
 
-test("K142: the ranges of merged rules allow exactly what Consul's search for a rule does", () => {
-  forAll("key", namesOf("a", "b", "A", "\0", "é"), assert.equal);
-  forAll("service", namesOf("a", "b"), assert.equal);
+test("K142: the ranges of merged rules allow exactly what Consul's search for a rule does", async () => {
+  await forAll("key", namesOf("a", "b", "A", "\0", "é"), assert.equal);
+  await forAll("service", namesOf("a", "b"), assert.equal);
 });
 
-test("K142: with capitals, a service is allowed only if Consul allows it, and no spelling of it is denied", () => {
-  forAll("service", namesOf("a", "A", "b"), (ours, theirs) => assert.ok(theirs || !ours));
+test("K142: with capitals, a service is allowed only if Consul allows it, and no spelling of it is denied", async () => {
+  await forAll("service", namesOf("a", "A", "b"), (ours, theirs) => assert.ok(theirs || !ours));
   const rights = aclRightsOf("", [
     { resource: "service", name: "", isPrefix: true, level: "write" },
     { resource: "service", name: "Secret", isPrefix: false, level: "deny" },

@@ -8,7 +8,7 @@ import {
   memberOf,
   planChange,
 } from "@caucus/raft";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { memberWith, stateOf } from "../../../test/autopilot-states.ts";
 import type { AutopilotLimits } from "./autopilot-options.ts";
 import type { AutopilotState, PeerState } from "./autopilot-state.ts";
@@ -113,9 +113,9 @@ function isQuorum({ peers: known, self }: AutopilotState, voters: readonly Membe
   return answering.length * 2 > voters.length;
 }
 
-test("N11, N32, N33, N34: every decision is one that the rules allow, and that the core accepts", () => {
+test("N11, N32, N33, N34: every decision is one that the rules allow, and that the core accepts", async () => {
   const decided = { growth: 0, replacement: 0, dead: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(states, (state) => {
       const found = decideVoters(state, LIMITS);
       if (found === undefined) return;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   CLOCK_FRESH_MS,
   CLOCK_TOLERANCE_MS,
@@ -45,9 +45,9 @@ describe("what the clocks of the voters agree on", () => {
     it(`N61: is ${what}`, () => assert.equal(agreedOf(offsets), expected));
   }
 
-  it("N61: is never above the true median, and no more than the tolerance below it", () => {
+  it("N61: is never above the true median, and no more than the tolerance below it", async () => {
     const offset = fc.oneof(fc.integer({ min: 0, max: 9_000 }), fc.constantFrom(-YEAR_MS, YEAR_MS));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(offset, fc.boolean()), { minLength: 1, maxLength: 7 }),
         (voters) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { JSON_DEPTH_MAX, JSON_VALUES_MAX, JsonBounds } from "./json-bounds.ts";
 
 /** Checks a text that arrives in pieces of `pieceBytes` bytes. */
@@ -25,11 +25,11 @@ test("H32: text is refused from the first bracket or value above the limit on", 
   assert.match(judge(`[${"{},".repeat(JSON_VALUES_MAX)}`) ?? "", /values/);
 });
 
-test("H32: what stands in strings does not count, wherever the pieces of the text end", () => {
+test("H32: what stands in strings does not count, wherever the pieces of the text end", async () => {
   // Strings of characters that could be mistaken for structure.
   const text = fc.string({ unit: fc.constantFrom('"', "\\", "[", "{", ",", "é", "a") });
   const innocent = fc.array(fc.tuple(text, text), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(innocent, fc.integer({ min: 1, max: 9 }), (pairs, pieceBytes) => {
       const json = JSON.stringify(Object.fromEntries(pairs));
       const tooDeep = `${json.slice(0, -1)}${pairs.length === 0 ? "" : ","}"x":${"[".repeat(JSON_DEPTH_MAX)}`;
@@ -39,12 +39,12 @@ test("H32: what stands in strings does not count, wherever the pieces of the tex
   );
 });
 
-test("H32: the same holds for long strings, which are searched", () => {
+test("H32: the same holds for long strings, which are searched", async () => {
   const run = fc
     .tuple(fc.constantFrom('"', "\\", "[", "a"), fc.integer({ min: 1, max: 200 }))
     .map(([text, count]) => text.repeat(count));
   const pieces = fc.integer({ min: 100, max: 2_000 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(run, { maxLength: 12 }), pieces, (runs, pieceBytes) => {
       const json = JSON.stringify(runs.join(""));
       assert.equal(judge(json, pieceBytes), undefined);
