@@ -16,7 +16,7 @@ export const READER_YOUNG_GENERATION_MB = 12;
 
 /** The least and the full size of each part, in MiB. None of them may change the result of a command. */
 const PARTS = {
-  // Node.js 24 would let it grow to 128, which makes no request faster.
+  // V8 would let it grow to 64.
   youngGeneration: [32, 32],
   // The main thread could not send what more than four would read.
   readers: [48, 192],

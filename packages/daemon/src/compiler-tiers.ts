@@ -7,7 +7,7 @@ import { setFlagsFromString } from "node:v8";
  */
 const FLAGS = ["--invocation-count-for-maglev=50", "--minimum-invocations-after-ic-update=20"];
 
-/** Only for the V8 of Node.js 24 to 26: another may lack a flag, and would print an error. */
+/** Only for the V8 of Node.js 26: another may lack a flag, and would print an error. */
 export function tuneCompiler(): void {
-  if (/^1[34]\./.test(process.versions.v8)) setFlagsFromString(FLAGS.join(" "));
+  if (process.versions.v8.startsWith("14.")) setFlagsFromString(FLAGS.join(" "));
 }

@@ -14,14 +14,6 @@ import {
  */
 const HEAP_GROWTH_PERCENT = 150;
 
-/**
- * V8 collects its young generation once the buffers in it reach four times this size, and the whole heap
- * once there are 64 MB of new buffers. With the default of Node.js 24, which is 32, the second rule always
- * comes first, which costs a node with large values a sixth more memory. Earlier versions lack the flag
- * and behave like this value; later ones lack the second rule.
- */
-const YOUNG_CAPACITY_MB = 8;
-
 /** V8 counts a young generation as three semi-spaces. It lowers this for a thread with a smaller limit. */
 const THREAD_SEMI_SPACE_MB = READER_YOUNG_GENERATION_MB / 3;
 
@@ -29,19 +21,15 @@ const THREAD_SEMI_SPACE_MB = READER_YOUNG_GENERATION_MB / 3;
 export function tuneCollector(share = 1): void {
   const part = Math.max(share, 1 / 4);
   setFlagsFromString(`--heap-growing-percent=${Math.round(part * HEAP_GROWTH_PERCENT)}`);
-  if (process.versions.v8.startsWith("13."))
-    setFlagsFromString(
-      `--scavenger-max-new-space-capacity-mb=${Math.round(part * YOUNG_CAPACITY_MB)}`,
-    );
 }
 
 /**
  * Keeps the young generation within its share, unless the user has told V8 its size. V8 reads that
- * maximum only before any script runs, but in Node.js 24 it reads the factor each time that it grows.
+ * maximum only before any script runs, but that of Node.js 26 reads the factor each time that it grows.
  */
 export function limitYoungGeneration(nodeOptions: string | undefined, ended: AbortSignal): void {
   const isChosen = /semi.space/.test(`${process.execArgv} ${nodeOptions}`);
-  if (isChosen || !process.versions.v8.startsWith("13.")) return;
+  if (isChosen || !process.versions.v8.startsWith("14.")) return;
   // The factor also holds for threads, so those that start later begin with their whole young generation.
   setFlagsFromString(`--min-semi-space-size=${THREAD_SEMI_SPACE_MB}`);
   let factor = 2;

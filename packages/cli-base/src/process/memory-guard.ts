@@ -33,8 +33,8 @@ const URGENT_MS = 2_000;
 /** Near the limit, so much new garbage is collected at once. V8 would let 64 MB of buffers pile up, and more while it marks. */
 const GARBAGE_BYTES = 20_000_000;
 /**
- * From Node.js 24 on, V8 keeps the pages that its heap no longer needs, where no buffer can use them. Only its most
- * thorough collection gives them back, which takes about three times as long.
+ * V8 keeps the pages that its heap no longer needs, where no buffer can use them. Only its most thorough
+ * collection gives them back, which takes about three times as long.
  */
 const FREE_PAGES_BYTES = 30_000_000;
 /** That collection also shrinks the young generation and packs the rest. At the last mark, it runs once this much is to gain. */
