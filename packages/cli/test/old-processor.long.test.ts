@@ -3,7 +3,6 @@
  * and children are not emulated. The test supplies both, as a virtual machine would.
  */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -18,15 +17,8 @@ import { runCommand } from "../testing/run-command.ts";
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
 const OPTIONS = {
-  skip: process.arch === "x64" ? needs("qemu-x86_64").skip || emulatorFault() : "needs x64",
+  skip: process.arch === "x64" ? needs("qemu-x86_64").skip : "needs x64",
 };
-
-/** Under QEMU 7.2, Node.js 24 crashes at any signal that it handles, also without Caucus. */
-function emulatorFault(): string | false {
-  const command = `ulimit -c 0; exec qemu-x86_64 -cpu Westmere "$0" -e 'child_process.spawnSync("true")'`;
-  const { signal } = spawnSync("sh", ["-c", command, process.execPath]);
-  return signal === "SIGSEGV" && "this QEMU can't deliver signals to this Node.js; use Node.js 20";
-}
 
 const WESTMERE = "ssse3 sse4_1 sse4_2 popcnt pclmulqdq";
 const ENOUGH = `${WESTMERE} avx avx2 fma bmi1 bmi2 abm movbe`;
