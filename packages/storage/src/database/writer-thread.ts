@@ -44,8 +44,8 @@ let mailboxTurn: NodeJS.Immediate | undefined;
 /** Infinity if the file system does not tell. */
 function freeBytes(): number {
   try {
-    const { bavail, blocks, bsize } = statfsSync(start.fencePath);
-    return blocks === 0 ? Infinity : bavail * bsize;
+    const { bavail, blocks, frsize } = statfsSync(start.fencePath);
+    return blocks === 0 ? Infinity : bavail * frsize;
   } catch {
     return Infinity;
   }

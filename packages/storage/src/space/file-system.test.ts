@@ -1,18 +1,20 @@
 import assert from "node:assert/strict";
-import { statfsSync } from "node:fs";
-import { tmpdir } from "node:os";
+import fs from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { test } from "node:test";
-import { needs } from "@caucus/base/testing";
-import { blockBytes } from "./file-system.ts";
+import { measureFileSystem } from "./file-system.ts";
 
-const MIB = 1024 * 1024;
-
-test(
-  "blocks are counted in frsize, which the system is asked for if Node.js does not tell",
-  needs("Linux", "stat"),
-  async () => {
-    assert.equal(await blockBytes(tmpdir(), { bsize: MIB, frsize: 512 }), 512);
-    assert.equal(await blockBytes(tmpdir(), { bsize: MIB }), statfsSync(tmpdir()).bsize);
-    assert.equal(await blockBytes("/no/such/path", { bsize: MIB }), MIB);
-  },
-);
+test("blocks are counted in frsize, also where bsize is larger", async (t) => {
+  const found = { bsize: 1024 * 1024, frsize: 512, blocks: 10, bavail: 4, files: 9, ffree: 3 };
+  const statfs = t.mock.method(fs, "statfs", async () => found);
+  syncBuiltinESMExports();
+  try {
+    assert.deepEqual(await measureFileSystem("/data"), {
+      sizeBytes: 5_120,
+      free: { bytes: 2_048, inodes: 3 },
+    });
+  } finally {
+    statfs.mock.restore();
+    syncBuiltinESMExports();
+  }
+});

@@ -1,7 +1,5 @@
-import { execFile } from "node:child_process";
 import { statfs } from "node:fs/promises";
-import { promisify } from "node:util";
-import { MEMORY, putNewest } from "@caucus/base";
+import { MEMORY } from "@caucus/base";
 import { type DiskRoom, defaultReserveBytes } from "./disk-state.ts";
 
 export const UNLIMITED: DiskRoom = { bytes: Infinity, inodes: Infinity };
@@ -26,40 +24,9 @@ export async function planSpace(path: string, chosenBytes = 0): Promise<SpacePla
 export async function measureFileSystem(
   path: string,
 ): Promise<{ readonly sizeBytes: number; readonly free: DiskRoom }> {
-  const found = await statfs(path);
-  const { bavail, blocks, ffree, files } = found;
+  // Blocks count in `frsize`. `bsize` is the best size for a transfer, and 256 times as large on virtiofs.
+  const { bavail, blocks, ffree, files, frsize } = await statfs(path);
   if (blocks === 0) return { sizeBytes: Infinity, free: UNLIMITED };
-  const unit = await blockBytes(path, found);
-  const free = { bytes: bavail * unit, inodes: files === 0 ? Infinity : ffree };
-  return { sizeBytes: blocks * unit, free };
-}
-
-// A file system counts its blocks in units of `frsize`. `bsize` is only the best size for a
-// transfer, and 256 times as large on virtiofs. Older versions of Node.js report only `bsize`.
-
-/** A `bsize` up to this is taken for the unit, so that ordinary disks cost no process. */
-const USUAL_BYTES = 4_096;
-const ASKING_MS_MAX = 5_000;
-const KNOWN_MAX = 64;
-
-const known = new Map<string, Promise<number>>();
-
-/** The unit of `blocks` and `bavail`, in bytes. */
-export async function blockBytes(
-  path: string,
-  { bsize, frsize }: { readonly bsize: number; readonly frsize?: number },
-): Promise<number> {
-  if (frsize) return frsize;
-  if (bsize <= USUAL_BYTES || process.platform !== "linux") return bsize;
-  const key = `${bsize} ${path}`;
-  const bytes = known.get(key) ?? askStat(path, bsize);
-  putNewest(known, key, bytes, KNOWN_MAX);
-  return await bytes;
-}
-
-/** Both coreutils and BusyBox have this program. Without it, a guess could call a disk full. */
-function askStat(path: string, bsize: number): Promise<number> {
-  return promisify(execFile)("stat", ["-f", "-c", "%S", "--", path], { timeout: ASKING_MS_MAX })
-    .then(({ stdout }) => Number(stdout) || bsize)
-    .catch(() => bsize);
+  const free = { bytes: bavail * frsize, inodes: files === 0 ? Infinity : ffree };
+  return { sizeBytes: blocks * frsize, free };
 }
