@@ -13,8 +13,8 @@ import { RegistryCluster, runCommand, scratchFolder } from "@caucus/cli/testing"
 import { checkCertifiedKey, createSecret } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 
-/** No version of Node.js takes a key that is smaller than 1,024 bits, and from 24 on none below 2,048. */
-const SMALL_BITS = Number.parseInt(process.versions.node, 10) >= 24 ? 1_024 : 768;
+/** Node.js takes no key below 2,048 bits. */
+const SMALL_BITS = 1_024;
 
 async function doctorOf({ members }: RegistryCluster): Promise<string> {
   const at = ["--endpoint", members.node(1).apiAddress, "--secret-file", members.secretFile];
