@@ -47,16 +47,8 @@ const NODE_CODE = `../dist/bundle/node-${process.version}-${process.versions.v8}
 
 const urlOf = (path) => new URL(path, import.meta.url);
 
-/** When a file was written; -Infinity if it does not exist. */
-function writtenMs(path) {
-  try {
-    return statSync(urlOf(path), { throwIfNoEntry: false })?.mtimeMs ?? -Infinity;
-  } catch (error) {
-    // Node.js 20 still throws if the path leads through a file, such as Finder's .DS_Store.
-    if (error.code === "ENOTDIR") return -Infinity;
-    throw error;
-  }
-}
+/** When a file was written; -Infinity if it does not exist, also if its path leads through a file. */
+const writtenMs = (path) => statSync(urlOf(path), { throwIfNoEntry: false })?.mtimeMs ?? -Infinity;
 
 /** In a checkout, the compiler or npm may have run alone since a bundle was made. */
 const isCurrent = (bundle, packages) =>
