@@ -99,17 +99,12 @@ async function runPart(part: TestPart, run: Run): Promise<boolean> {
   const { files, scale, suite } = part;
   const isLong = suite === "long" || suite === "proof";
   const outer = { ...process.env };
-  if (!isLong) {
-    preload("optimize-later.js");
-    // Only long tests ask a registry, and reading these would double what a process costs to start.
-    delete process.env["NODE_EXTRA_CA_CERTS"];
-  }
+  // Only long tests ask a registry, and reading these would double what a process costs to start.
+  if (!isLong) delete process.env["NODE_EXTRA_CA_CERTS"];
   process.env["TEST_SCALE"] = String(scale);
   const timeoutMs = isLong ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
-  giveChildrenDeadline(timeoutMs);
-  if (isLight(suite)) preload("end-after-failure.js");
-  // Each process that mocks timers would otherwise say so on Node.js 20.
-  process.env["NODE_OPTIONS"] += " --disable-warning=ExperimentalWarning";
+  const execArgv = [preload(`file-deadline.js?ms=${timeoutMs}`)];
+  if (isLight(suite)) execArgv.push(preload("end-after-failure.js"));
   const heavyJobs = isLong ? LONG_CONCURRENCY : PROGRAMS_CONCURRENCY;
   const jobs = run.jobs ?? (isLight(suite) ? CONCURRENCY : heavyJobs);
   const entry = (file: string): string =>
@@ -118,15 +113,16 @@ async function runPart(part: TestPart, run: Run): Promise<boolean> {
       : file;
   try {
     if (pieces !== undefined)
-      return await pieces.run(part, jobs, (file) => report.run([entry(file)], timeoutMs, 1));
+      return await pieces.run(part, jobs, (file) =>
+        report.run([entry(file)], timeoutMs, 1, execArgv),
+      );
     const entries = isLight(suite)
       ? groupFiles(files, (path) => readFileSync(path, "utf8")).map((group, place) =>
           entryOf(group, join(folder, `${place}.mjs`)),
         )
       : files.map(entry);
-    return (await report.run(entries, timeoutMs, jobs)).hasPassed;
+    return (await report.run(entries, timeoutMs, jobs, execArgv)).hasPassed;
   } finally {
-    delete process.env["NODE_OPTIONS"];
     Object.assign(process.env, outer);
   }
 }
@@ -149,16 +145,9 @@ function isolated(file: string, folder: string): string {
   return path;
 }
 
-function giveChildrenDeadline(timeoutMs: number): void {
-  process.env["CAUCUS_TEST_OUTER_NODE_OPTIONS"] = process.env["NODE_OPTIONS"] ?? "";
-  process.env["CAUCUS_TEST_FILE_DEADLINE_MS"] = String(timeoutMs);
-  preload("file-deadline.js");
-}
-
-/** Passes the option in the environment: in Node 20, `run` can't pass it to its children. */
-function preload(file: string): void {
-  const url = new URL(file, import.meta.url);
-  process.env["NODE_OPTIONS"] = `${process.env["NODE_OPTIONS"] ?? ""} --import=${url}`.trim();
+/** The option of Node.js that loads a neighbour of this file first. */
+function preload(file: string): string {
+  return `--import=${new URL(file, import.meta.url)}`;
 }
 
 try {

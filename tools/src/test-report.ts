@@ -39,7 +39,13 @@ export class TestReport {
     this.#isVerbose = isVerbose;
   }
 
-  async run(paths: readonly string[], timeoutMs: number, concurrency: number): Promise<RunOutcome> {
+  /** `execArgv` are options of Node.js for the process of each file. */
+  async run(
+    paths: readonly string[],
+    timeoutMs: number,
+    concurrency: number,
+    execArgv: readonly string[],
+  ): Promise<RunOutcome> {
     const files = paths.map((path) => resolve(path));
     const unfinished = new Set(files);
     const skips = new Set<string>();
@@ -47,6 +53,7 @@ export class TestReport {
     const events = run({
       files,
       concurrency,
+      execArgv,
       timeout: timeoutMs + 5_000, // after the file's own deadline, which reports what is still open
     });
     const brief = this.#isVerbose ? undefined : new BriefReport(process.stdout, files.length);
