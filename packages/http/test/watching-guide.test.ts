@@ -53,8 +53,8 @@ test(
       await eventually("curl shows the write", async () =>
         parts.every((part) => shell().includes(part)),
       );
-      // Node.js has these classes, but not in each version without being asked.
-      const flags = ["--no-warnings", "--experimental-eventsource", "--experimental-websocket"];
+      // Node.js has `EventSource` only with this flag, and warns of it.
+      const flags = ["--no-warnings", "--experimental-eventsource"];
       for (const [example, shows] of [
         [eventSource, "put config/color blue\n"],
         [webSocket, "config put config/color blue\n"],
