@@ -181,11 +181,9 @@ export function groupFiles(
   files: readonly string[],
   textOf: (path: string) => string,
 ): readonly (readonly string[])[] {
-  const families = new Map<string, string[]>();
-  for (const path of files) {
-    const family = NEEDS_OWN_PROCESS.test(textOf(path)) ? path : path.replace(/\/dist\/.*/, "");
-    families.set(family, [...(families.get(family) ?? []), path]);
-  }
+  const families = Map.groupBy(files, (path) =>
+    NEEDS_OWN_PROCESS.test(textOf(path)) ? path : path.replace(/\/dist\/.*/, ""),
+  );
   return [...families.values()].flatMap((paths) => {
     const length = Math.ceil(paths.length / GROUP_FILES_MAX);
     return Array.from({ length }, (_, group) =>

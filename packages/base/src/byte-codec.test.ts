@@ -11,10 +11,6 @@ function written(write: (writer: ByteWriter) => void): Uint8Array {
   return writer.finish();
 }
 
-function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("hex");
-}
-
 function readerOf(text: string): ByteReader {
   return new ByteReader(Uint8Array.from(Buffer.from(text, "hex")));
 }
@@ -37,7 +33,7 @@ const vectors: readonly { name: string; write: (writer: ByteWriter) => void; byt
 
 for (const { name, write, bytes } of vectors) {
   test(`the bytes of ${name} are fixed`, () => {
-    assert.equal(hex(written(write)), bytes);
+    assert.equal(written(write).toHex(), bytes);
   });
 }
 

@@ -18,9 +18,7 @@ async function streamed(bytes: Uint8Array, size: number, max = 1e6): Promise<str
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
   }
-  const lines: string[] = [];
-  for await (const line of decodeLines(chunks(), max)) lines.push(line);
-  return lines.join("\n");
+  return (await Array.fromAsync(decodeLines(chunks(), max))).join("\n");
 }
 
 test("text is the same with every mark, wherever its chunks are cut", () =>

@@ -260,19 +260,19 @@ test("the bytes of docs/wire/kv.md are the bytes", () => {
     command: { kind: "put", key: text("k"), value: text("vv") },
   });
   assert.equal(
-    hex(envelope),
+    envelope.toHex(),
     "02 01 01 08 0201000000000000 01 01 ac02 02 01 01 01 6b 02 7676".replaceAll(" ", ""),
   );
   const policy = { automatic: true, pause: [3], readmit: [] };
   assert.equal(
-    hex(encodeCommand({ kind: "set-membership-policy", ...policy })),
+    encodeCommand({ kind: "set-membership-policy", ...policy }).toHex(),
     "02000a01010300",
     "a command has the lowest format that knows its kind",
   );
   const record = { createRevision: 1, modRevision: 3, version: 2, lease: 0n, value: text("v") };
-  assert.equal(hex(encodeRecord(record)), "010103020076");
+  assert.equal(encodeRecord(record).toHex(), "010103020076");
   const done = { kind: "done" as const, revision: 3, count: 1, previous: record };
-  assert.equal(hex(encodeResult(done)), "010103010106010103020076");
+  assert.equal(encodeResult(done).toHex(), "010103010106010103020076");
   const times = { elapsedMs: 128, dateMs: 7 };
   const history = {
     compactedRevision: 1,
@@ -292,14 +292,14 @@ test("the bytes of docs/wire/kv.md are the bytes", () => {
     leases: { count: 3, lastGrant: 4 },
     auth: { version: 0, records: 0, isRequired: false, hasQuotas: false },
   };
-  assert.equal(hex(encodeCounters({ level: 1, ...counters })), "01038001000002");
-  assert.equal(hex(encodeCounters({ level: 2, ...counters })), "0203800100000207");
+  assert.equal(encodeCounters({ level: 1, ...counters }).toHex(), "01038001000002");
+  assert.equal(encodeCounters({ level: 2, ...counters }).toHex(), "0203800100000207");
   assert.equal(
-    hex(encodeCounters({ level: 3, ...counters })),
+    encodeCounters({ level: 3, ...counters }).toHex(),
     "03038001000002070901010502" + "80010304",
   );
   assert.equal(
-    hex(encodeCommand({ kind: "raise-state-level", level: 2, members: ["ab"] })),
+    encodeCommand({ kind: "raise-state-level", level: 2, members: ["ab"] }).toHex(),
     "02000c0201026162",
     "these bytes stay, whatever comes",
   );
@@ -315,8 +315,4 @@ function onlyDecodeError(
   } catch (error) {
     assert.ok(error instanceof DecodeError, `${name} threw ${error}`);
   }
-}
-
-function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("hex");
 }

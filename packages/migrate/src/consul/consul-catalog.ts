@@ -14,14 +14,9 @@ export async function readCatalog(
   notes: Notes,
   level: number = Number.POSITIVE_INFINITY,
 ): Promise<RegistryCommand[]> {
-  const checksOf = new Map<unknown, Fields[]>();
-  for await (const check of reader.objects("health/state/any?consistent")) {
-    const { Node: node } = check;
-    if (!checksOf.has(node)) checksOf.set(node, []);
-    checksOf.get(node)?.push(check);
-  }
-  const nodes: Fields[] = [];
-  for await (const node of reader.objects("catalog/nodes?consistent")) nodes.push(node);
+  const allChecks = await Array.fromAsync(reader.objects("health/state/any?consistent"));
+  const checksOf = Map.groupBy(allChecks, (check) => check["Node"]);
+  const nodes = await Array.fromAsync(reader.objects("catalog/nodes?consistent"));
   const commands: RegistryCommand[] = [];
   const names = new Set<string>();
   for (const node of nodes) {

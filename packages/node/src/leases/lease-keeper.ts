@@ -298,10 +298,7 @@ export class LeaseKeeper {
 
   #newRestoring(reign: Reign): Restoring {
     const leases: LeaseCheckpoint[] = [];
-    let onCommit = (): void => {};
-    const committed = new Promise<void>((resolve) => {
-      onCommit = resolve;
-    });
+    const { promise: committed, resolve: onCommit } = Promise.withResolvers<void>();
     const applied = Promise.resolve().then(async () => {
       if (reign.restoring?.leases === leases) reign.restoring = undefined;
       const index = this.#parts.view().lastIndex + 1;

@@ -100,10 +100,7 @@ export class OwnRegistrations {
   #beginRestoration(): void {
     this.#losses++;
     if (this.#restoration !== undefined) return;
-    let end = (): void => {};
-    const done = new Promise<void>((resolve) => {
-      end = resolve;
-    });
+    const { promise: done, resolve: end } = Promise.withResolvers<void>();
     this.#restoration = { done, end };
   }
 

@@ -174,8 +174,7 @@ function checkSettings({ nodes }: Survey): Verdict[] {
   const idsBySetting = new Map<string, Map<number, number[]>>();
   for (const { member, metrics } of nodes) {
     for (const [setting, checksum] of metrics.byLabel("caucus_security_setting_checksum")) {
-      const ids = idsBySetting.get(setting) ?? new Map<number, number[]>();
-      idsBySetting.set(setting, ids.set(checksum, [...(ids.get(checksum) ?? []), member.id]));
+      idsBySetting.getOrInsert(setting, new Map()).getOrInsert(checksum, []).push(member.id);
     }
   }
   const differing = [...idsBySetting].filter(([, ids]) => ids.size > 1);

@@ -79,8 +79,8 @@ function lineOf({ key, record }: KeyEntry): string {
   const name = textOf(key);
   const value = textOf(record.value);
   const line = {
-    ...(name === undefined ? { key_base64: base64Of(key) } : { key: name }),
-    value: value ?? base64Of(record.value),
+    ...(name === undefined ? { key_base64: key.toBase64() } : { key: name }),
+    value: value ?? record.value.toBase64(),
     encoding: value === undefined ? "base64" : "utf-8",
   };
   return `${JSON.stringify(line)}\n`;
@@ -95,8 +95,4 @@ function textOf(bytes: Uint8Array): string | undefined {
   } catch {
     return undefined;
   }
-}
-
-function base64Of(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64");
 }
