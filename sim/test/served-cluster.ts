@@ -49,7 +49,7 @@ export interface Door {
 /** Keeps its connections, so that there are few to follow. */
 function clientFor(ca?: string): Agent {
   const createConnection = ({ port }: { port: number }): Socket => {
-    // Node.js 20 would not publish a socket that `tls.connect` opens by itself.
+    // `Loopback` compares the bytes of TCP sockets, and one of `tls.connect` would count plain text.
     const socket = connect({ host: HOST, port, noDelay: true });
     return ca === undefined
       ? socket

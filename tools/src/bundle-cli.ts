@@ -108,7 +108,7 @@ const OTHER_COMMANDS: Plugin = {
 };
 
 /**
- * A function, because Node.js 20 can keep the compiled code of scripts, but not that of modules.
+ * A function, because only `vm.Script` takes compiled code from the build: `vm.SourceTextModule` needs a flag.
  * V8 would take four times the memory to compile an arrow function, and malloc would keep that.
  */
 const NODE_BANNER = `(async function (bundleUrl) {

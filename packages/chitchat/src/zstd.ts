@@ -1,7 +1,6 @@
 /**
- * zstd for every supported version of Node: the reference library compiled to WebAssembly. Node's
- * own zlib supports zstd from version 22.15 on, but its stream decoder differs from ZSTD_decompress
- * in edge cases.
+ * zstd as the reference library, compiled to WebAssembly. The decoder of node:zlib does not accept
+ * exactly what ZSTD_decompress does: for example, it ignores other bytes after the last frame.
  */
 import { compress, decompress, isLoaded } from "@foxglove/wasm-zstd";
 import type { BlockCompression } from "./wire/compression.ts";

@@ -94,7 +94,7 @@ export async function withPort(server: Server, use: (port: Port) => Promise<void
     await use({ port, dial });
   } finally {
     for (const socket of sockets) socket.destroy();
-    // An HTTP/2 server of Node.js 24 does not return itself from `close`.
+    // An HTTP/2 server does not return itself from `close`.
     server.close();
     await once(server, "close");
   }

@@ -22,7 +22,7 @@ export function storageFailure(message: string, cause?: unknown): CaucusError {
 export function failureText(thrown: unknown): string {
   if (!(thrown instanceof Error)) return String(thrown);
   const { errno, message } = thrown as NodeJS.ErrnoException;
-  // Node.js 20 calls the error of a quota "unknown".
+  // Node.js calls the error of a quota "unknown".
   return errno === -constants.errno.EDQUOT ? `disk quota exceeded (${message})` : message;
 }
 
@@ -30,7 +30,7 @@ export function failureText(thrown: unknown): string {
 export function diskRefusal(thrown: unknown): "full" | "read-only" | undefined {
   if (!(thrown instanceof Error)) return undefined;
   const { code, errno } = thrown as NodeJS.ErrnoException;
-  // Node.js 20 has no name for the error of a quota.
+  // Node.js has no name for the error of a quota.
   if (code === "ENOSPC" || code === "EDQUOT" || errno === -constants.errno.EDQUOT) return "full";
   return code === "EROFS" ? "read-only" : diskRefusal(thrown.cause);
 }

@@ -67,7 +67,7 @@ export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
   return { sizes, scaled, warning: warning ?? (isHeapShort ? ofHeap : undefined) };
 }
 
-/** For no limit, Node.js reports undefined, 0, about 2 ** 63 or 2 ** 64, depending on its version and the cgroup's. */
+/** For no limit, Node.js reports 0, about 2 ** 63 or 2 ** 64, depending on the system and its version of cgroups. */
 function asLimitMb(bytes: number): number | undefined {
   // Some sandboxes report their limit as the size of the machine, so an equal one counts.
   return bytes >= 1_000_000 && bytes <= totalmem() ? Math.floor(bytes / 1_000_000) : undefined;

@@ -98,7 +98,6 @@ export class CheckedCaller implements Caller {
     if (options.consistency !== "local" || principal === undefined || !this.isRevocable)
       return options;
     const { maxStaleMs } = options;
-    // A spread that adds a field is slow in Node.js 20, and so is reading its result: 4 % of a read.
     return Object.assign(
       {},
       options,

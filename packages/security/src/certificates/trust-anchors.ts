@@ -1,7 +1,7 @@
 /**
  * OpenSSL follows a chain up to a self-signed root, which vouches for all its other CAs as well. But it
  * stops at a certificate that is marked as trusted, in the form that `openssl x509 -addtrust` writes.
- * `allowPartialTrustChain` is no alternative: the servers of Node.js 20 ignore it.
+ * `allowPartialTrustChain` is no alternative: the servers of Node.js ignore it.
  */
 import type { X509Certificate } from "node:crypto";
 import { endOf, isValidAt, parseCertificates, pemBlocks } from "./own-certificates.ts";

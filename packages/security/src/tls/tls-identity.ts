@@ -55,7 +55,7 @@ export function identify(
   material: SecurityMaterial,
   isBetweenPeers: boolean,
 ): TlsIdentity {
-  // In Node 20, `getPeerX509Certificate` never frees the rest of the chain, which anybody can send.
+  // `getPeerX509Certificate` never frees the rest of the chain, which anybody can send.
   const shown: Partial<PeerCertificate> | null = socket.getPeerCertificate();
   const bytes = shown?.raw;
   if (bytes === undefined) return NOBODY;

@@ -71,7 +71,7 @@ export function gateOf(
   };
 }
 
-/** H31: a paused socket stops reading after one full chunk. From Node.js 22 on, it would take two, and so would its request. */
+/** H31: a paused socket stops reading after one full chunk. By default it would take two, and so would its request. */
 export function bufferOneChunk(socket: Socket): void {
   Reflect.get(socket, "_readableState").highWaterMark = PAUSED_BYTES_MAX;
 }
