@@ -111,7 +111,7 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
     host,
     port,
     address,
-    etcdEndpoint: etcdAddr && reachable(`${scheme}://${etcdAddr}`),
+    etcdEndpoint: etcdAddr && etcdUrl(`${scheme}://${etcdAddr}`, flags),
     dnsAddress: dnsAddr,
     client: id === undefined ? agentClientFor(client, endpoint, flags) : client,
     get pid(): number | undefined {
@@ -171,6 +171,14 @@ async function errorOf(what: string, exit: NodeExit): Promise<CaucusError> {
 
 function reachable(url: string): string {
   return url.replace(/\/\/(0\.0\.0\.0|\[::\]):/, "//127.0.0.1:");
+}
+
+/** grpc-js sends an IP address as the server name of TLS, which Node.js refuses. Our own certificates have a name too. */
+function etcdUrl(url: string, { tlsCertFile }: StartNodeOptions): string {
+  const own = reachable(url);
+  return tlsCertFile
+    ? own
+    : own.replace(/^https:\/\/(127\.0\.0\.1|\[::1\]):/, "https://localhost:");
 }
 
 /** A stop during a restart must end the new process, not the old one. */
