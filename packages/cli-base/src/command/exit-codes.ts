@@ -1,4 +1,5 @@
 /** The exit codes of `caucus`, and which error leads to which. */
+import { constants } from "node:os";
 import { CaucusError } from "@caucus/base";
 import { denialIn } from "@caucus/base/denied-access";
 
@@ -129,7 +130,8 @@ export function isDiskFull(thrown: unknown): boolean {
 export function systemCode(thrown: unknown): string | undefined {
   if (!(thrown instanceof Error)) return undefined;
   if (!(thrown instanceof CaucusError) && "code" in thrown && typeof thrown.code === "string") {
-    return thrown.code;
+    // Node.js has no name for the error of a quota.
+    return "errno" in thrown && thrown.errno === -constants.errno.EDQUOT ? "EDQUOT" : thrown.code;
   }
   return systemCode(thrown.cause);
 }
