@@ -98,13 +98,9 @@ export class CheckedCaller implements Caller {
     if (options.consistency !== "local" || principal === undefined || !this.isRevocable)
       return options;
     const { maxStaleMs } = options;
-    return Object.assign(
-      {},
-      options,
-      maxStaleMs === undefined
-        ? this.#access.rightsWithin(principal, RIGHTS_STALE_MS_MAX)
-        : { maxStaleMs: Math.min(maxStaleMs, RIGHTS_STALE_MS_MAX) },
-    );
+    return maxStaleMs === undefined
+      ? { ...options, ...this.#access.rightsWithin(principal, RIGHTS_STALE_MS_MAX) }
+      : { ...options, maxStaleMs: Math.min(maxStaleMs, RIGHTS_STALE_MS_MAX) };
   }
 
   denial(demands: readonly RequiredPermission[]): RefusedResult | undefined {
