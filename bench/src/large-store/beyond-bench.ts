@@ -27,9 +27,9 @@ export async function benchBeyond(args: readonly string[]): Promise<void> {
   const store = new LargeStore(readSize(values)(5_000_000));
   // There are three copies, a backup and the logs. LMDB does not compress, and leaves gaps in its pages.
   const needed = store.keys * VALUE_BYTES * (values.storage === "lmdb" ? 10 : 5);
-  const { bavail, bsize } = await statfs(tmpdir());
-  if (bavail * bsize < needed) {
-    const [wanted, free] = [needed, bavail * bsize].map((bytes) => (bytes / 1e9).toFixed(1));
+  const { bavail, frsize } = await statfs(tmpdir());
+  if (bavail * frsize < needed) {
+    const [wanted, free] = [needed, bavail * frsize].map((bytes) => (bytes / 1e9).toFixed(1));
     throw usageError(`${tmpdir()} must have ${wanted} GB free, not ${free}; set TMPDIR or --scale`);
   }
   await runTrial(values.storage, (trial) =>
