@@ -18,7 +18,7 @@ const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
 const CLIENT_COMMANDS = /^\.\/commands\/(keys\/|locks\/|services\/|cluster\/(members|status)-)/;
 const NODE_COMMAND = "./commands/node/log-level-command.js";
 const BUNDLED_PACKAGES =
-  /^(eventsource-parser|@caucus\/(base(\/denied-access|\/resolve-host|\/private-files)?|client|cli-base(\/client|\/process)?))$/;
+  /^(eventsource-parser|@caucus\/(base(\/denied-access|\/garbage|\/resolve-host|\/private-files)?|client|cli-base(\/client|\/process)?))$/;
 const BASE_SOURCES = join(SOURCES, "../../../cli-base/dist/src");
 
 /** Returns how the bundle imports a module, or undefined if the module is part of the bundle. */

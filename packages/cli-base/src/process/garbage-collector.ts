@@ -14,6 +14,9 @@ import {
  */
 const HEAP_GROWTH_PERCENT = 150;
 
+/** That of Node.js 26. Another may lack a flag, and would print an error. */
+const IS_KNOWN_V8: boolean = process.versions.v8.startsWith("14.");
+
 /** V8 counts a young generation as three semi-spaces. It lowers this for a thread with a smaller limit. */
 const THREAD_SEMI_SPACE_MB = READER_YOUNG_GENERATION_MB / 3;
 
@@ -23,13 +26,18 @@ export function tuneCollector(share = 1): void {
   setFlagsFromString(`--heap-growing-percent=${Math.round(part * HEAP_GROWTH_PERCENT)}`);
 }
 
+/** V8 would keep 32 MB of the pages of dead strings and arrays, where no buffer can use them. */
+export function poolNoLargePages(): void {
+  if (IS_KNOWN_V8) setFlagsFromString("--no-large-page-pool");
+}
+
 /**
  * Keeps the young generation within its share, unless the user has told V8 its size. V8 reads that
  * maximum only before any script runs, but that of Node.js 26 reads the factor each time that it grows.
  */
 export function limitYoungGeneration(nodeOptions: string | undefined, ended: AbortSignal): void {
   const isChosen = /semi.space/.test(`${process.execArgv} ${nodeOptions}`);
-  if (isChosen || !process.versions.v8.startsWith("14.")) return;
+  if (isChosen || !IS_KNOWN_V8) return;
   // The factor also holds for threads, so those that start later begin with their whole young generation.
   setFlagsFromString(`--min-semi-space-size=${THREAD_SEMI_SPACE_MB}`);
   let factor = 2;

@@ -9,7 +9,7 @@ import { guardMemory, shareAt } from "./memory-guard.ts";
 const MB = 1_000_000;
 
 test("H260: the share is whole far from the limit, and falls in steps to nothing", () => {
-  const shares = [100, 200, 250, 300, 330, 340, 600].map((mb) => shareAt(mb * MB, 512 * MB));
+  const shares = [100, 200, 250, 300, 320, 330, 600].map((mb) => shareAt(mb * MB, 512 * MB));
   assert.deepEqual(shares, [1, 1, 1 / 2, 1 / 8, 1 / 8, 0, 0]);
 });
 
@@ -29,7 +29,7 @@ test("H260: caches shrink only near the limit, and until the guard ends", needs(
     return [...seen, guarded(8)];
   };
   assert.deepEqual(under(1_000_000), [8, 0, 8]);
-  assert.deepEqual(under(65), [0, 1, 8]);
+  assert.deepEqual(under(77), [0, 1, 8]);
 });
 
 test("H260: near the limit, old buffers are collected", needs("/proc"), async (t) => {
@@ -39,7 +39,7 @@ test("H260: near the limit, old buffers are collected", needs("/proc"), async (t
   await new Promise(setImmediate);
   held = undefined;
   const before = buffers();
-  guardMemory(65 * MB, t.signal);
+  guardMemory(77 * MB, t.signal);
   await eventually("it is freed", () => buffers() < before - 20 * MB, 3_000);
   assert.equal(gone.deref(), undefined);
 });
@@ -49,7 +49,7 @@ test(
   needs("/proc"),
   async (t) => {
     const held: unknown[] = [Array.from({ length: 1_000_000 }, (_, at) => ({ list: [at] }))];
-    guardMemory(65 * MB, t.signal);
+    guardMemory(77 * MB, t.signal);
     const before = process.memoryUsage.rss();
     const isGivenBack = (): boolean => {
       // Untouched, it takes no memory, but counts as garbage.
@@ -68,7 +68,7 @@ test(
     let held = Array.from({ length: 2_000 }, () => Buffer.alloc(60_000, 1));
     const before = process.memoryUsage.rss();
     held = held.filter((_, at) => at % 20 === 19);
-    guardMemory(65 * MB, t.signal);
+    guardMemory(77 * MB, t.signal);
     const isGivenBack = (): boolean => process.memoryUsage.rss() < before - 80 * MB;
     await eventually("the process has shrunk", isGivenBack, 5_000);
     assert.equal(held.length, 100);

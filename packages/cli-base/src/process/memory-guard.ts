@@ -1,7 +1,6 @@
 /** H260: keeps a process within its memory (docs/design/overload.md#the-guard). */
 import { existsSync, readFileSync } from "node:fs";
-import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import {
   decodeText,
   FULL_MEMORY_MB,
@@ -9,13 +8,14 @@ import {
   setMemoryShare,
   takeLargeMessages,
 } from "@caucus/base";
+import { collectGarbage, collectNewBuffersIfDue } from "@caucus/base/garbage";
 import { Allocator } from "./allocator.ts";
-import { tuneCollector } from "./garbage-collector.ts";
+import { poolNoLargePages, tuneCollector } from "./garbage-collector.ts";
 import { limitSendQueues } from "./send-queues.ts";
 
 const STATUS = "/proc/self/status";
 /** The resident pages of Node.js and of the libraries. */
-const PROGRAM_BYTES = 64_000_000;
+const PROGRAM_BYTES = 76_000_000;
 /**
  * Parts of the rest of the limit. The share falls in steps between the first two, and is 0 from the last. What was
  * admitted before that still adds up to 70 MB.
@@ -37,7 +37,10 @@ const GARBAGE_BYTES = 20_000_000;
  * collection gives them back, which takes about three times as long.
  */
 const FREE_PAGES_BYTES = 30_000_000;
-/** That collection also shrinks the young generation and packs the rest. At the last mark, it runs once this much is to gain. */
+/**
+ * That collection also shrinks the young generation and packs the rest. At the last mark, it runs once this much is to
+ * gain, or the young generation has grown to half of its size.
+ */
 const SPARE_BYTES = 50_000_000;
 /** Such a collection stops the process, so a larger heap is left to V8. */
 const COLLECTED_HEAP_BYTES_MAX = 200_000_000;
@@ -56,7 +59,10 @@ export function shareAt(
 /** Until `ended`. Only Linux tells anonymous memory from the mapped files of LMDB, which it can take back. */
 export function guardMemory(limitBytes: number, ended: AbortSignal): void {
   if (!existsSync(STATUS)) return;
-  if (limitBytes < FULL_MEMORY_MB * 1_000_000) limitSendQueues(ended);
+  if (limitBytes < FULL_MEMORY_MB * 1_000_000) {
+    limitSendQueues(ended);
+    poolNoLargePages();
+  }
   const [collector, allocator] = [new Collector(), new Allocator()];
   let [share, collectorShare, urgentUntilMs] = [1, 1, 0];
   let timer: NodeJS.Timeout;
@@ -69,6 +75,7 @@ export function guardMemory(limitBytes: number, ended: AbortSignal): void {
     collectorShare = wanted;
   };
   const look = (): void => {
+    if (collectorShare < 1) collectNewBuffersIfDue();
     if (share < 1) collector.collectIfDue(share === 0, collectorShare < 1);
     const [usedBytes, nowMs] = [anonymousBytes(), performance.now()];
     // Trimming takes at most a twentieth of the time, or a fifth at the last mark.
@@ -92,10 +99,7 @@ function anonymousBytes(): number {
   return 1_024 * Number(/RssAnon:\s*(\d+)/.exec(decodeText(readFileSync(STATUS)))?.[1] ?? 0);
 }
 
-type Collect = (options?: { readonly type: "major"; readonly flavor: "last-resort" }) => void;
-
 class Collector {
-  #collect: Collect | undefined;
   /** The least that was held since the last collection. */
   #keptBytes = 0;
   /** The most that the heap has had since V8 last gave its free pages back. */
@@ -106,27 +110,26 @@ class Collector {
   collectIfDue(isAtLastMark: boolean, isUrgent: boolean): void {
     const beganMs = performance.now();
     if (beganMs < this.#nextMs) return;
-    const { buffers, heap, pages, spare } = heldBytes();
+    const { buffers, heap, pages, spare, young } = heldBytes();
     this.#keptBytes = Math.min(this.#keptBytes, heap + buffers);
     this.#heapPeakBytes = Math.max(this.#heapPeakBytes, pages);
     const hasGarbage = isUrgent && heap + buffers >= this.#keptBytes + GARBAGE_BYTES;
     const hasShrunk = pages <= this.#heapPeakBytes - FREE_PAGES_BYTES;
-    const isThorough = hasShrunk || (isAtLastMark && spare >= SPARE_BYTES);
+    const isLoose = spare >= SPARE_BYTES || young > MEMORY.youngGeneration / 2;
+    const isThorough = hasShrunk || (isAtLastMark && isLoose);
     if (!(hasGarbage || isThorough) || heap > COLLECTED_HEAP_BYTES_MAX) return;
-    if (this.#collect === undefined) setFlagsFromString("--expose-gc");
-    this.#collect ??= runInNewContext("gc") as Collect;
     if (isThorough) {
-      this.#collect({ type: "major", flavor: "last-resort" });
+      collectGarbage({ type: "major", flavor: "last-resort" });
       this.#heapPeakBytes = 0;
-    } else this.#collect();
+    } else collectGarbage({ type: "major" });
     this.#keptBytes = heap + buffers;
     const endedMs = performance.now();
     this.#nextMs = endedMs + (isAtLastMark ? 1 : 4) * (endedMs - beganMs);
   }
 }
 
-/** The young generation, which small requests fill all the time, counts only as `spare`. */
-function heldBytes(): Readonly<Record<"heap" | "pages" | "spare" | "buffers", number>> {
+/** The young generation, which small requests fill all the time, counts only as `spare` and `young`. */
+function heldBytes(): Readonly<Record<"heap" | "pages" | "spare" | "young" | "buffers", number>> {
   const { external_memory, total_physical_size, used_heap_size } = getHeapStatistics();
   const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
   const heap = used_heap_size - (young?.space_used_size ?? 0);
@@ -134,6 +137,7 @@ function heldBytes(): Readonly<Record<"heap" | "pages" | "spare" | "buffers", nu
     heap,
     spare: total_physical_size - heap,
     pages: total_physical_size - (young?.physical_space_size ?? 0),
+    young: young?.physical_space_size ?? 0,
     buffers: external_memory,
   };
 }

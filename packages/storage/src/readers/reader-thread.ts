@@ -3,6 +3,7 @@
 import { getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { assert, CaucusError, setMemory } from "@caucus/base";
+import { collectNewBuffersIfDue } from "@caucus/base/garbage";
 import type { StateReader } from "@caucus/kv";
 import { loadEngine } from "../database/engines.ts";
 import type { JobStart, Loadable, StepReply } from "./reader-jobs.ts";
@@ -67,6 +68,7 @@ async function serve(request: ReaderRequest): Promise<void> {
     const reply = state.step(written, () => takeStep(jobs.get(job) as Job));
     if (reply.kind !== "yielded") jobs.delete(job);
     port?.postMessage(reply, [...new Set(buffersOf(reply))]);
+    collectNewBuffersIfDue();
   } else if (request.kind === "end") {
     jobs.get(request.job)?.return(undefined);
     jobs.delete(request.job);
