@@ -134,9 +134,7 @@ class HttpApplicant implements Applicant {
       guardAgainstBrowsers(config.corsOrigins, request, reply) ??
       refuseForeignHost(server, request, reply) ??
       relays?.upgrade(request, reply) ??
-      (isForwarded(request.headers)
-        ? refuseAgentIfRemoved(config.service, request, reply)
-        : undefined) ??
+      (isForwarded(request.headers) ? refuseAgentIfRemoved(config.service, reply) : undefined) ??
       keepExtraPlaceFree(connections, request, reply) ??
       etcdProbe?.(reply) ??
       routes.refuseUnknown(request, reply);

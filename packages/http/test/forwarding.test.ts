@@ -136,6 +136,16 @@ test("H81: reads go to another member if one dies; writes only if it had no conn
   assert.equal((await fetch(`${third.url}/api/kv/a`, put)).status, 200);
 });
 
+test("H81: a read goes to another member if one can't check its credential", async (t) => {
+  const behind = createFakeKvService();
+  const unchecked = new CaucusError("unavailable", "it can't check", { outcome: "not_applied" });
+  t.mock.method(behind, "list", () => Promise.reject(unchecked));
+  const [first] = (await startMembers(t, 1, behind)) as [Member];
+  const [member] = (await startMembers(t, 1, createFakeKvService())) as [Member];
+  const agent = await agentBefore(t, [first.port, member.port]);
+  assert.equal((await fetch(`${agent.url}/api/kv?prefix=`)).status, 200);
+});
+
 test("H81: a read that one member can't serve goes to another, and the last one's refusal to the client", async (t) => {
   const filling = createFakeKvService();
   t.mock.method(filling, "list", () => Promise.reject(new CaucusError("unavailable", "it is new")));

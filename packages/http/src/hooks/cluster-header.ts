@@ -4,7 +4,7 @@
  * of any other cluster then refuse the request.
  */
 import { CaucusError } from "@caucus/base";
-import { ASKS_OTHERS_HEADER, type NodeInspection } from "@caucus/node";
+import type { NodeInspection } from "@caucus/node";
 import type { RouteReply, RouteRequest } from "@caucus/server/http";
 
 export const CLUSTER_HEADER = "Caucus-Cluster";
@@ -30,13 +30,11 @@ export function nameCluster(
  */
 export function refuseAgentIfRemoved(
   { isRemoved }: Pick<NodeInspection, "isRemoved">,
-  { headers }: RouteRequest,
   reply: RouteReply,
 ): RouteReply | undefined {
   if (isRemoved !== true) return undefined;
   const message = "the member that was asked can't answer for its cluster; its /readyz says why";
-  const outcome = ASKS_OTHERS_HEADER in headers ? undefined : "not_applied";
-  return reply.send(new CaucusError("unavailable", message, { outcome }));
+  return reply.send(new CaucusError("unavailable", message, { outcome: "not_applied" }));
 }
 
 /**

@@ -174,7 +174,7 @@ export class RelayedRequests {
       backlog: this.#backlog,
       screen: () =>
         (nameCluster(config.service, request, reply) ??
-          refuseAgentIfRemoved(config.service, request, reply)) === undefined,
+          refuseAgentIfRemoved(config.service, reply)) === undefined,
       reply,
       authenticate: () => server.authenticate(callOf(request)),
       takeSlot: () => this.#takeSlot(reply),

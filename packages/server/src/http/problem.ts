@@ -110,8 +110,8 @@ export function noteFailure(
     reply.header("www-authenticate", `Bearer realm="caucus"${cause}`);
   }
   if (isOfEncoding(thrown)) reply.header("accept-encoding", "identity");
-  const isOwnFault = error.code === "unavailable" && error.outcome === undefined;
-  if (isOwnFault && ASKS_OTHERS_HEADER in request.headers) reply.header(TRY_ANOTHER_HEADER, "true");
+  if (error.code === "unavailable" && ASKS_OTHERS_HEADER in request.headers)
+    reply.header(TRY_ANOTHER_HEADER, "true");
   const retryAfter = retryAfterOf(error);
   if (retryAfter !== undefined) reply.header("retry-after", String(retryAfter));
 }
