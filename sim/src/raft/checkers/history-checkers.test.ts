@@ -356,6 +356,31 @@ test("N75 N76 N77 Watched Events: an event lost, told twice or late, a mark too 
   assert.deepEqual([ends(3), ends(4), ends(5)], [1, 0, 1]);
 });
 
+test("Watched Events: a compaction may take previous records amid a revision, but only those that it covers", () => {
+  const both: Command = { kind: "delete-range", from: bytes("h1"), to: bytes("h3") };
+  const judge = (compactedRevision: number, ...bareKeys: readonly string[]): number => {
+    const compact: Command = { kind: "compact", revision: compactedRevision };
+    const { reference } = afterCommands([...TO_LEVEL_3, ...HISTORY.slice(0, 3), both, compact]);
+    const told = (key: string, isLast: boolean): WatchMessage => {
+      const before = bareKeys.includes(key)
+        ? ({ previous: undefined, isPreviousCompacted: true } as const)
+        : { previous: reference.recordsAt(4)?.get(key) };
+      const event: WatchEvent = { kind: "delete", key: bytes(key), record: undefined, ...before };
+      return { kind: "events", revision: 5, events: [event], isLast };
+    };
+    return objections(
+      (report) => watchedEvents(report, reference),
+      (checker) => {
+        checker.watchBegun?.("watcher", { from: "h1", to: "h3" }, 5);
+        checker.watched?.("watcher", told("h1", false));
+        checker.watched?.("watcher", told("h2", true));
+      },
+    );
+  };
+  assert.deepEqual([judge(5), judge(5, "h2"), judge(5, "h1", "h2")], [0, 0, 0]);
+  assert.deepEqual([judge(4), judge(4, "h2"), judge(4, "h1", "h2")], [0, 1, 1]);
+});
+
 test("K61 Transactions: a wrong answer, a wrong change, a refusal without a reason", () => {
   const lease = 0n;
   const command: Txn = {

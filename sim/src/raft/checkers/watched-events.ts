@@ -39,12 +39,14 @@ export function watchedEvents(report: Report, reference: ReferenceState): WatchC
         return `${keyText(key)}: ${before} → ${recordText(record)}`;
       }),
     );
-    const wanted = inOrder(changesOf(reference, watched.range, revision));
-    // The previous records of the oldest readable revision are gone, and its events say so.
+    // The previous records of the oldest readable revision are gone, and its events say so. The compaction
+    // may come between two messages of that revision, so each event speaks for itself.
     const { history } = reference.countersAt(reference.index);
     const isOldest = revision <= history.compactedRevision;
-    const bare = isOldest ? inOrder(changesOf(reference, watched.range, revision, false)) : wanted;
-    if (found === wanted || found === bare) return;
+    const bare = watched.told.filter((event) => isOldest && event.isPreviousCompacted === true);
+    const bareKeys = new Set(bare.map(({ key }) => keyText(key)));
+    if (found === inOrder(changesOf(reference, watched.range, revision, bareKeys))) return;
+    const wanted = inOrder(changesOf(reference, watched.range, revision));
     report(`${watcher} was told [${found}] of revision ${revision}, should be told [${wanted}]`);
   }
 
@@ -106,12 +108,12 @@ export function watchedEvents(report: Report, reference: ReferenceState): WatchC
   };
 }
 
-/** The changes that a revision made to keys in a range, as text. */
+/** The changes that a revision made to keys in a range, as text. Of `bareKeys`, the record from before is left out. */
 function changesOf(
   reference: ReferenceState,
   range: WatchedRange,
   revision: number,
-  hasPrevious = true,
+  bareKeys?: ReadonlySet<string>,
 ): string[] {
   const before = reference.recordsAt(revision - 1) ?? new Map();
   const after = reference.recordsAt(revision) ?? new Map();
@@ -119,7 +121,7 @@ function changesOf(
   for (const key of new Set([...before.keys(), ...after.keys()])) {
     if (key < range.from || key >= range.to) continue;
     const [old, now] = [recordText(before.get(key)), recordText(after.get(key))];
-    const told = hasPrevious || !before.has(key) ? old : COMPACTED;
+    const told = bareKeys?.has(key) && before.has(key) ? COMPACTED : old;
     if (old !== now) texts.push(`${key}: ${told} → ${now}`);
   }
   return texts;
