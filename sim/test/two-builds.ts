@@ -58,8 +58,12 @@ export async function upgradeUnderLoad({ log, meaning }: TwoBuilds): Promise<Upg
     next.apply(nextBuild(meaning));
     await withCluster({}, async (cluster) => {
       const load = new TypedLoad(cluster);
-      await replaceAll(cluster, next.program, KNOWN_STATE_LEVEL + 1, log).finally(() => load.end());
-      const states = await statesOf(cluster);
+      const states = await replaceAll(cluster, next.program, KNOWN_STATE_LEVEL + 1, log)
+        .finally(() => load.end())
+        .then(() => statesOf(cluster))
+        .catch((cause) => {
+          throw new Error([cause, ...lastWordsOfStopped(cluster)].join("\n"), { cause });
+        });
       upgraded = { requests: load.requests, failures: load.failures, states };
     });
   } finally {
@@ -67,6 +71,13 @@ export async function upgradeUnderLoad({ log, meaning }: TwoBuilds): Promise<Upg
   }
   assert.ok(upgraded !== undefined);
   return upgraded;
+}
+
+/** An outvoted member stops at any moment, and whatever waits for it then only times out. */
+function lastWordsOfStopped({ nodes }: ProcessCluster): string[] {
+  return nodes
+    .filter(({ isRunning }) => !isRunning)
+    .map(({ label, output }) => `node ${label}: ${output.trimEnd().split("\n").at(-1)}`);
 }
 
 async function replaceAll(
