@@ -161,9 +161,10 @@ test("a slow disk shows in doctor, and in slow requests as disk or as quorum", {
             JSON.stringify(line),
           );
         }
+        // A new leader has writes of its own, so more than these two may have been slow.
         await finds(
           ["--endpoint", leader.apiAddress],
-          new RegExp(`warning fsync ${slow.label}: 2 of`),
+          new RegExp(`warning fsync ${slow.label}: [2-9] of`),
         );
       }
       await using probe = startProgram("strace", [
