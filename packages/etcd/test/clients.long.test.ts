@@ -89,6 +89,8 @@ test("E3: npm's etcd3 gets all of a long history, once and in order, though its 
     const upstream = connect(member.port, "127.0.0.1");
     for (const socket of [client, upstream]) socket.on("error", () => {});
     client.on("close", () => upstream.destroy()).pipe(upstream);
+    // A socket with unread bytes never ends, and closing the relay would wait for it.
+    upstream.on("close", () => client.destroy());
     upstream.on("data", (bytes: Buffer) => {
       if (upstream.bytesRead < 30_000 || cuts >= 2) client.write(bytes);
       else if (!client.writableEnded) {
