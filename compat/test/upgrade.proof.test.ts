@@ -67,6 +67,7 @@ test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails n
           assert.equal(await askConsul(node, `kv/held?acquire=${ID}`), "true");
         await Promise.all(loads.map((load) => load.goesOn()));
         await assertDeletesRange(oldAgent, `range-${step}/`);
+        if (step === 0) await assertNamesOldAgent(cluster.node(2));
         if (step === 2) await assertIsHeld(cluster, oldLevel, old);
       }
       await eventually("the state level has risen", async () => {
@@ -74,12 +75,7 @@ test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails n
           assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
       });
       await assertDeletesRange(oldAgent, "range/");
-      // Under this load, the doctor may also find a slow disk, and exit with 15.
-      const doctor = run(process.execPath, [now, "doctor", "--endpoint", endpoints.join()]);
-      assert.match(
-        await doctor.catch(({ stdout }) => stdout),
-        new RegExp(`the agent old runs ${version}`),
-      );
+      await assertNamesOldAgent(cluster.node(1));
       for (const each of [agent, oldAgent]) await registerChecked(each, "later");
       await assertRegistryIsWhole([agent, oldAgent, ...cluster.nodes], "later");
       assert.equal(await askConsul(agent, `kv/held?acquire=${ID}`), "true");
@@ -103,6 +99,16 @@ test(`N260: a rolling upgrade from ${version}, first rolled back by all, fails n
     if (hold !== undefined) await assertIsTooLate(cluster, before);
   });
 });
+
+/** The doctor of this build must name it, whichever release the member that it asks runs. */
+async function assertNamesOldAgent({ apiAddress }: Endpoint): Promise<void> {
+  // Under this load, the doctor may also find a slow disk, and exit with 15.
+  const doctor = run(process.execPath, [programOf(ROOT), "doctor", "--endpoint", apiAddress]);
+  assert.match(
+    await doctor.catch(({ stdout }) => stdout),
+    new RegExp(`the agent old runs ${version}`),
+  );
+}
 
 /** All members run this build. The release in the folder `old` must be able to restore their backup. */
 async function assertIsHeld(cluster: ProcessCluster, level: number, old: string): Promise<void> {

@@ -155,8 +155,10 @@ function checkVersions({ agents = [], cluster, nodes }: Survey): Verdict[] {
     `${view.node.version}, which knows state level ${member.knownStateLevel ?? cluster.stateLevel}`;
   const builds = [...new Set(nodes.map(buildOf))];
   const odd = agents.filter(
-    ({ version = cluster.node.version }) =>
-      version !== cluster.node.version && !isReleaseTooOld(version),
+    ({ version }) =>
+      version !== undefined &&
+      !isReleaseTooOld(version) &&
+      nodes.some(({ view }) => view.node.version !== version),
   );
   // `checkOldMembers` has the advice for these, which is not to go on.
   if (nodes.some(({ view }) => isReleaseTooOld(view.node.version))) return [];
