@@ -13,6 +13,7 @@ const STATUS: CliCommand = defineCommand({
   summary: "shows the state level (cluster version), and which members hold it back",
   about: [
     "An upgraded cluster uses new kinds of commands only once its state level has risen. That happens by itself once every member runs a version that knows the new level, and none has --hold-state-level. Until then you can return each node to its old version.",
+    'A member with --hold-state-level reports the held level as the one that it knows. "caucus status" shows the version that each member runs.',
   ],
   schema: CLIENT_SCHEMA,
   async run(flags, context) {
