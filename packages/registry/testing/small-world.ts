@@ -26,6 +26,10 @@ export class SmallWorld {
   /** What the nodes have logged as warnings. */
   readonly warned: string[] = [];
   probe: Probe = async () => ({ status: "passing", output: "" });
+  /** Runs before each write of a node, and may fail it. */
+  beforeWrite: (node: string) => void = () => {};
+  /** How long a page takes to reach a node's copy. */
+  feedDelayMs = 0;
   term = 1;
   entries = 0;
   #nowMs = 0;
@@ -152,9 +156,15 @@ export class SmallWorld {
         reach();
         const page = readFeedPage(this.state, cursor);
         assert.ok(page !== undefined);
+        if (this.feedDelayMs > 0)
+          await new Promise<void>((resolve) => this.timers.after(this.feedDelayMs, resolve));
         return { cluster: "c", page };
       },
-      write: async (command) => reach() && this.write(command),
+      write: async (command) => {
+        reach();
+        this.beforeWrite(name);
+        return this.write(command);
+      },
       latestIndex: async () => reach(),
       renew: async (node) => {
         const index = reach();

@@ -212,7 +212,14 @@ export class OwnNode {
     }
     if (this.record === undefined) return;
     await this.#declare(this.record)
-      .finally(() => this.registrations.restore())
+      .then(
+        () => this.registrations.restore(),
+        async (thrown: unknown) => {
+          // The restoration forgets what a missing instance had, so it waits for one that may still come.
+          if (isLastingRefusal(thrown)) await this.registrations.restore();
+          throw thrown;
+        },
+      )
       .finally(() => this.#attached.mend((command) => this.#write(command)));
   }
 

@@ -110,19 +110,29 @@ export class OwnRegistrations {
     this.#restoration = undefined;
   }
 
-  /** Call this once the node and what it declares are back. Rejects if something should be tried again. */
+  /**
+   * Call this once the node and what it declares are back. Rejects if something should be tried again.
+   * If the node is found removed once more, what is still lost waits for its next return.
+   */
   async restore(): Promise<void> {
-    const { logger } = this.#parts;
+    const { follower, logger } = this.#parts;
     if (this.#lost.size === 0) return;
+    const losses = this.#losses;
+    // What seems to be missing is given up, so the copy must not be behind.
+    await follower.catchUp();
     // The node comes first, so that its maintenance covers the instances from the start.
     for (const id of [...this.#lost.keys()].sort()) {
-      await this.#restore(id).catch((thrown: unknown) => {
+      const refusal = await this.#restore(id).catch(async (thrown: unknown) => {
         if (!isLastingRefusal(thrown)) throw thrown;
-        const { message } = CaucusError.from(thrown);
-        logger.warn(`a registration can't be restored, so its client must repeat it: ${message}`, {
+        // A write for a removed node is refused too, and the copy may not show that removal yet.
+        await follower.catchUp();
+        return CaucusError.from(thrown).message;
+      });
+      if (this.#losses !== losses || !this.#held.has("")) return;
+      if (refusal !== undefined)
+        logger.warn(`a registration can't be restored, so its client must repeat it: ${refusal}`, {
           instance: id,
         });
-      });
       this.#lost.delete(id);
       if (!this.#held.has(id)) this.#registrants.delete(id);
     }
