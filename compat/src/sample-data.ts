@@ -58,7 +58,7 @@ export async function writeSample(program: string, engine: string, folder: strin
     await node.start();
     await cluster.ready();
     await caucus(cluster, "auth", "role", "set", "worker", "read,write=jobs/*");
-    await caucus(cluster, "auth", "user", "set", "cert:alice", "--roles", "worker");
+    await caucus(cluster, "auth", "user", "set", "user:alice", "--roles", "worker");
     await caucus(cluster, "auth", "quota", "set", "jobs/", "--keys-max", "2");
     const create = ["auth", "token", "create", "worker", "--roles", "worker", "--ttl", "never"];
     const token = (await caucus(cluster, ...create)).trim();

@@ -1,8 +1,8 @@
 /** Which releases share a cluster. `npm run setversion` writes the two numbers. */
 
-export const RELEASE: string = "0.10.0";
+export const RELEASE: string = "0.11.0";
 /** The oldest release with whose members this one works. */
-export const PREVIOUS_RELEASE: string = "0.9.0";
+export const PREVIOUS_RELEASE: string = "0.10.0";
 
 /** Orders releases by their first two numbers. NaN for a text that names no release. */
 export function rankOfRelease(release: string): number {

@@ -12,7 +12,7 @@ export interface Release {
 }
 
 /** Programs and nodes of this release work with this tree. */
-export const LAST_RELEASE: Release = { version: "0.9.0", commit: "5ec8e266" };
+export const LAST_RELEASE: Release = { version: "0.10.0", commit: "18375efa" };
 
 /** Oldest first. The data of each opens in this tree. */
 export const RELEASES: readonly Release[] = [
@@ -24,6 +24,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.6.0", commit: "7e3a5dc4" },
   { version: "0.7.0", commit: "a29fe2c0" },
   { version: "0.8.0", commit: "4009717e" },
+  { version: "0.9.0", commit: "5ec8e266" },
   LAST_RELEASE,
 ];
 

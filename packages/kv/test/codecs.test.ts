@@ -233,15 +233,15 @@ test("K3: a newer format is refused with the number found and the newest known",
   const { principal: _, ...versioned } = DECODERS;
   for (const [name, decode] of Object.entries(versioned)) {
     assert.throws(
-      () => decode(Uint8Array.of(17, 0, 0)),
+      () => decode(Uint8Array.of(18, 0, 0)),
       (error: unknown) => {
         const newest =
-          { command: 16, envelope: 2, events: 2, counters: 15, record: 3, session: 3, lease: 5 }[
+          { command: 17, envelope: 2, events: 2, counters: 16, record: 3, session: 3, lease: 5 }[
             name
           ] ?? 1;
         assert.ok(error instanceof NewerFormatError && error instanceof DecodeError, name);
-        assert.match(error.message, new RegExp(`format version 17, but .* up to ${newest}$`));
-        assert.deepEqual([error.found, error.newest], [17, newest]);
+        assert.match(error.message, new RegExp(`format version 18, but .* up to ${newest}$`));
+        assert.deepEqual([error.found, error.newest], [18, newest]);
         return true;
       },
     );

@@ -65,7 +65,7 @@ test("K196: a session ends beside an open deletion, as it would after one at onc
   const holders = fc.tuple(...KEYS.map(() => fc.constantFrom(A, B, "")));
   const steps = fc.array(fc.oneof(anyEnd, anyLater), { minLength: 2, maxLength: 10 });
   const property = fc.property(anyBehavior, holders, steps, (behavior, held, all) => {
-    const [sliced, model] = [new SlicingState(), new SecuredState(15)];
+    const [sliced, model] = [new SlicingState([], 15), new SecuredState(15)];
     const filling = KEYS.map((key, at) => (held[at] ? acquire(held[at], key) : put(key)));
     for (const command of [
       CLAIM,

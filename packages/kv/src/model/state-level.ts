@@ -81,7 +81,9 @@ export const STATE_LEVEL = {
   lastingDenials: 15,
   /** Also 0.10.0: the event of a check that was set names its status. */
   statusInEvents: 15,
+  /** 0.11.0: the state records what the removal of a node took, which that node may restore. */
+  recordedRemovals: 16,
 } as const;
 
 /** The newest state level that this build knows. */
-export const KNOWN_STATE_LEVEL = 15;
+export const KNOWN_STATE_LEVEL = 16;
