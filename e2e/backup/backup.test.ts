@@ -290,3 +290,20 @@ test("S3-74: a backup is restored and recovered, with a new secret too, and clie
   await ends(0, /keys +1\n/, caucus(["backup", at("again")], token));
   await ends(0, /^the value/, caucus(["kv", "get", "k"]));
 });
+
+test("K197: a backup right after a compaction lacks the values that were removed", async () => {
+  const client = newClient();
+  // The sweep takes the oldest revisions first, and needs several entries for these.
+  for (let round = 0; round < 20; round++)
+    await Promise.all(Array.from({ length: 100 }, (_, n) => client.write(`churn/${n}`, "v")));
+  await client.write("small", "hunter2");
+  await client.write("large", "hunter2".repeat(500));
+  await client.write("small", "new");
+  const { revision } = await client.delete("large");
+  await client.compact(revision);
+  let text = "";
+  await readBackup(client.backup({ record: false }), async (records) => {
+    text += records.map(({ value }) => Buffer.from(value).toString("latin1")).join();
+  });
+  assert.ok(text.includes("the value") && !text.includes("hunter2"));
+});

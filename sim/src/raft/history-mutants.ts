@@ -69,15 +69,15 @@ const READ: readonly Mutant[] = [
 const COMPACTED: readonly Mutant[] = [
   mutant(
     "events of the oldest revision dropped",
-    kv("core/history/compaction", "if (revision === compactedRevision)", "if (false)"),
+    kv("core/history/compaction", "isKept = revision === compactedRevision", "isKept = false"),
   ),
   mutant(
     "deletion at the compaction line dropped",
     kv(
       "core/history/compaction",
-      "if (revision === compactedRevision)",
-      "const isPut = ({ kind }) => kind === 'put';\n" +
-        "if (revision === compactedRevision && decodeEvents(row.value).events.every(isPut))",
+      "isKept = revision === compactedRevision",
+      "isKept = revision === compactedRevision &&\n" +
+        "decodeEvents(row.value).events.every(({ kind }) => kind === 'put')",
     ),
   ),
   mutant(

@@ -187,6 +187,10 @@ export function userKeyOfLargeValue(stateKey: Uint8Array): Uint8Array {
   return stateKey.subarray(9);
 }
 
+export function revisionOfLargeValue(stateKey: Uint8Array): number {
+  return readNumber(stateKey, 1);
+}
+
 /** Returns the key of the record that `revision` replaced or deleted. */
 export function versionKey(key: Uint8Array, revision: number): Uint8Array {
   const stateKey = escapedKey(key, 8);

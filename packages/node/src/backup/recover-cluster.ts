@@ -64,7 +64,8 @@ export async function recoverInto(
   const builder = new ClusterBuilder(storage);
   const snapshot = old.stateStore.snapshot();
   const applied = readAppliedPosition(snapshot);
-  for (const { records } of backupPages(snapshot)) {
+  // The log must find the sessions and the history as its members did, or it would have other results.
+  for (const { records } of backupPages(snapshot, undefined, (record) => record)) {
     signal?.throwIfAborted();
     await builder.put(records);
   }

@@ -6,6 +6,7 @@ import { CONSUL_FIELDS } from "../../wire/consul-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecords, type StoredEntry } from "../keys/key-records.ts";
 import { readCounters } from "../state-meta.ts";
+import { type RecordFilter, withoutRemoved } from "./removed-records.ts";
 
 /** A page ends at this many records, or once it has this many bytes. That takes a few ms to read. */
 export const BACKUP_PAGE_RECORDS = 1_000;
@@ -19,13 +20,15 @@ export interface BackupPage {
 }
 
 /**
- * Reads a whole snapshot. A page is empty only if all that it has passed was history of a revision that
- * is not complete (K139). `later` is a later state of the same store, whose point reads are faster.
+ * Reads a whole snapshot, without the history of a revision that is not complete (K139), and with what
+ * `kept` leaves of the other records. So a page can be empty. `later` is a later state of the same store,
+ * whose point reads are faster.
  * @throws DecodeError if the state is damaged
  */
 export function* backupPages(
   snapshot: StateSnapshot,
   later?: StateReader,
+  kept: RecordFilter = withoutRemoved(snapshot),
 ): Generator<BackupPage, undefined> {
   const { revision } = readCounters(snapshot);
   const values = largeValuesOf(snapshot, later);
@@ -34,7 +37,8 @@ export function* backupPages(
   let [passed, bytes] = [0, 0];
   for (let rows = snapshot.next(READ_BYTES); rows.length > 0; rows = snapshot.next(READ_BYTES)) {
     for (const row of rows) {
-      if (historyRevision(row.key) <= revision) records.push(row);
+      const record = historyRevision(row.key) <= revision ? kept(row) : undefined;
+      if (record !== undefined) records.push(record);
       bytes += row.key.length + row.value.length;
       if (isDataKey(row.key)) {
         const stored = decodeStoredRecord(row.value);

@@ -11,6 +11,7 @@
 import { eventsKey, largeValueKey, parseEventsKey, versionKey } from "../../model/key-layout.ts";
 import type { KeyEvent } from "../../model/record.ts";
 import type { HistoryCounters, StateCounters } from "../../model/state-records.ts";
+import type { PointReader, StateRecord } from "../../model/state-store.ts";
 import { decodeEvents } from "../../wire/record-codec.ts";
 import { SMALL_VALUE_BYTES } from "../keys/key-records.ts";
 import { RowCursor } from "../keys/row-cursor.ts";
@@ -66,22 +67,53 @@ export function sweepHistory(state: PendingState, counters: StateCounters): Stat
       next = { sweptRevision: revision, sweptPart: part };
       break;
     }
-    for (const event of decodeEvents(row.value).events) {
-      if (event.previousBytes === 0) continue;
-      // The last sweep may have removed this one already, and has kept the event.
-      const isOpen = revision > sweptRevision || state.get(versionKey(event.key, revision));
-      if (!isOpen) continue;
-      removeReplaced(state, event, revision);
-      bytes -= event.previousBytes;
-      removed++;
-    }
-    if (revision === compactedRevision) continue;
-    state.delete(row.key);
-    bytes -= row.value.length;
-    removed++;
-    if (part === 0) revisions--;
+    const swept = sweptPartOf(state, counters.history, row);
+    for (const event of swept.replaced) removeReplaced(state, event, revision);
+    if (!swept.isKept) state.delete(row.key);
+    removed += swept.replaced.length + Number(!swept.isKept);
+    bytes -= swept.bytes;
+    revisions -= swept.revisions;
   }
   return { ...counters, history: { compactedRevision, ...next, bytes, revisions } };
+}
+
+/** What the sweep takes from one part of the events. */
+export interface SweptPart {
+  /** The events whose replaced record goes. */
+  readonly replaced: readonly KeyEvent[];
+  /** Whether the part itself stays. */
+  readonly isKept: boolean;
+  /** By how much the counters of the history fall. */
+  readonly bytes: number;
+  readonly revisions: number;
+}
+
+/** `row` holds events of the compacted revision or an earlier one. */
+export function sweptPartOf(
+  reader: PointReader,
+  { compactedRevision, sweptRevision }: HistoryCounters,
+  row: StateRecord,
+): SweptPart {
+  const { part, revision } = parseEventsKey(row.key);
+  const replaced = decodeEvents(row.value).events.filter(
+    // The last sweep may have removed the record already, and has kept the event.
+    ({ key, previousBytes }) =>
+      previousBytes > 0 &&
+      (revision > sweptRevision || reader.get(versionKey(key, revision)) !== undefined),
+  );
+  const isKept = revision === compactedRevision;
+  let bytes = isKept ? 0 : row.value.length;
+  for (const { previousBytes } of replaced) bytes += previousBytes;
+  return { replaced, isKept, bytes, revisions: !isKept && part === 0 ? 1 : 0 };
+}
+
+/** The counters of a history once its sweep has ended, which took `swept` in all. */
+export function sweptHistory(
+  { bytes, compactedRevision, revisions }: HistoryCounters,
+  swept: Pick<SweptPart, "bytes" | "revisions">,
+): HistoryCounters {
+  const left = { bytes: bytes - swept.bytes, revisions: revisions - swept.revisions };
+  return { ...newHistory(compactedRevision), ...left };
 }
 
 /** Removes the record that an event replaced or deleted. */
