@@ -4,7 +4,7 @@ import { assertNever, CaucusError, type Logger } from "@caucus/base";
 import { deniedDirectory, ExitError, exitNameOf, isDiskFull, systemCode } from "@caucus/cli-base";
 import { adoptDatacenter } from "@caucus/consul";
 import type { GrpcConnections } from "@caucus/http";
-import { type RunningNode, refuseStrayFiles, startNode } from "@caucus/node";
+import { type RunningNode, refuseStrayFiles, startNode, whyNoRocksDb } from "@caucus/node";
 import { type RunningRegistry, startRegistry } from "@caucus/registry";
 import { JwtVerifier } from "@caucus/security";
 import { BackupSchedule } from "./backup/backup-schedule.ts";
@@ -51,6 +51,7 @@ export async function startMember(
       await adoptDatacenter(node, logger, settings.http.consul?.datacenter);
     audit =
       security && settings.audit && (await startAudit(settings.audit, node, security, logger));
+    const ofEngine = await engineWarnings(settings, node, logger);
     const { gossip } = node;
     registry =
       gossip &&
@@ -73,7 +74,7 @@ export async function startMember(
       service: node.service,
       access: node.access,
       backups: node.backups,
-      warnings: () => schedule?.warnings() ?? [],
+      warnings: () => [...ofEngine, ...(schedule?.warnings() ?? [])],
       metrics: node.metrics,
       slices: node.slices,
       listenOption: sharesPort(settings) ? "--listen" : "--api-addr",
@@ -98,6 +99,20 @@ export async function startMember(
     await stopNode();
     throw thrown;
   }
+}
+
+/** Empty unless the member has LMDB without having asked for it, where others get RocksDB. */
+async function engineWarnings(
+  { flags }: MemberSettings,
+  node: RunningNode,
+  logger: Logger,
+): Promise<readonly string[]> {
+  const isFallback = flags.storage === "auto" && node.service.status().storage === "lmdb";
+  const why = isFallback ? await whyNoRocksDb() : undefined;
+  if (why === undefined) return [];
+  const warning = `--storage auto uses LMDB, because RocksDB can't be loaded: ${why}; see docs/operating/storage.md, or accept it with --storage lmdb`;
+  logger.warn(warning);
+  return [warning];
 }
 
 function progressOf(node: RunningNode, isRestart: boolean): StartProgress {

@@ -103,6 +103,7 @@ export {
   refuseStrayFiles,
   type TableFilesLimit,
   timeFsync,
+  whyNoRocksDb,
 } from "@caucus/storage";
 export {
   type Caller,

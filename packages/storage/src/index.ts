@@ -22,6 +22,7 @@ export type {
 } from "./ports.ts";
 export type { Loadable, ReaderJob, ReaderThreads } from "./readers/reader-jobs.ts";
 export { isDataDirectory, refuseStrayFiles } from "./recognize-data.ts";
+export { whyNoRocksDb } from "./rocksdb/load-problem.ts";
 export { DISK_STATES, type DiskState, isShortOfRoom } from "./space/disk-state.ts";
 export { examineSpace, timeFsync } from "./space/examine-disk.ts";
 export { makeWritable } from "./space/reserve.ts";

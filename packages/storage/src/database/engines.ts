@@ -20,7 +20,8 @@ const ENGINES = {
   rocksdb: {
     title: "RocksDB",
     file: "CURRENT",
-    platforms: "Linux x64 with AVX2, BMI2 and glibc 2.34 or newer, macOS arm64",
+    platforms:
+      "Linux x64 with AVX2, BMI2, glibc 2.34 and the libstdc++ of GCC 12 or newer, macOS arm64",
     load: async () => (await import("../rocksdb/rocks-engine.ts")).loadRocks(),
   },
 } as const;
