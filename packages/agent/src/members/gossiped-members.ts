@@ -6,11 +6,13 @@ import type { MemberLinks, MemberSource, Sighting } from "./member-source.ts";
 /** For this long, the answer to a renewal shows that a member can be reached. */
 export const ANSWERED_MS = 3_000;
 
-export type MemberGossip = Pick<GossipService, "members" | "seedCluster">;
+export type MemberGossip = Pick<GossipService, "members" | "seedCluster"> &
+  Partial<Pick<GossipService, "meetsOtherClusterId">>;
+
+const OTHER_ID = "it meets nodes with another --cluster-id, so give it that of the members";
 
 /** The members as gossip shows them. */
 export class GossipedMembers implements MemberSource {
-  readonly advice = "gossip shows none of the cluster of its seeds; check its seeds and its secret";
   readonly #gossip: MemberGossip;
   readonly #logger: Logger;
   /** The members that gossip has shown last. It forgets dead nodes after a while. */
@@ -26,13 +28,23 @@ export class GossipedMembers implements MemberSource {
     this.#logger = logger;
   }
 
+  get advice(): string {
+    const cause = this.#hasOtherId()
+      ? OTHER_ID
+      : "check its seeds, its secret and its --cluster-id";
+    return `gossip shows none of the cluster of its seeds; ${cause}`;
+  }
+
   get isAlone(): boolean {
     return this.#known.length === 0 && this.#gossip.seedCluster().kind === "open";
   }
 
   look(links: MemberLinks, used: string | undefined): Sighting {
     const nodes = this.#nodes(links);
-    const sight = clusterInSight(nodes, used, this.#gossip.seedCluster());
+    const shown = clusterInSight(nodes, used, this.#gossip.seedCluster());
+    const sight = this.#hasOtherId()
+      ? { ...shown, summary: `${shown.summary}; ${OTHER_ID}` }
+      : shown;
     const isHeard = nodes.some(
       ({ cluster, state }) => cluster && (state === "live" || state === "unknown"),
     );
@@ -55,6 +67,11 @@ export class GossipedMembers implements MemberSource {
       .filter(({ state }) => state !== "dead")
       .map(({ apiAddress }) => apiAddress);
     return { sight, lost, present: new Set(present) };
+  }
+
+  /** A node that has seen members has their id, whomever else it meets. */
+  #hasOtherId(): boolean {
+    return this.#known.length === 0 && this.#gossip.meetsOtherClusterId?.() === true;
   }
 
   /**

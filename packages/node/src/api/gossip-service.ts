@@ -84,6 +84,8 @@ export interface GossipService {
   changeMark(): string;
   /** Gossip addresses of the configured seeds, as their names currently resolve. */
   seeds(): readonly string[];
+  /** Whether this node has lately met one with another cluster id. */
+  meetsOtherClusterId(): boolean;
   /** The cluster that this node may serve or join. */
   seedCluster(): SeedCluster;
   /**

@@ -172,6 +172,10 @@ export class ChitchatGossip implements GossipService {
     return this.#chitchat.seedAddresses();
   }
 
+  meetsOtherClusterId(): boolean {
+    return this.#chitchat.otherClusters().length > 0;
+  }
+
   seedCluster(): SeedCluster {
     return this.#seeds.current;
   }
