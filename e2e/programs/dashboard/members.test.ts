@@ -116,10 +116,10 @@ async function offersNothingWithoutQuorum() {
   await ui.shows(/^4\s+voter\s/, rowOf(4));
   ui.expectFailedRequests();
   await node.kill();
-  await ui.shows(/Writes stop until/);
+  await ui.shows(/This node reaches 1 of 2 voters.*may still work/);
   for (const label of ["Make leader", "Remove"]) {
     await ui.click("button", `${label}…`, rowOf(4));
-    await ui.shows(/has no quorum, so it can't make any change/, "dialog");
+    await ui.shows(/No change can be made from here.*Look at the other members first/, "dialog");
     assert.ok(await ui.page.locator("dialog .primary").isDisabled());
     await ui.click("button", "Cancel");
   }

@@ -79,6 +79,7 @@ export { partitionPoint } from "./partition-point.ts";
 export { peek } from "./peek.ts";
 export { isHost, placeIn, whyUnserved } from "./places.ts";
 export { holdsSecret, printable, terminalText, withoutSecrets } from "./printable.ts";
+export { RECOVERY_ADVICE } from "./recovery-advice.ts";
 export {
   describeOldMember,
   isReleaseTooOld,

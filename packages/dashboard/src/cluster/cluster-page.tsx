@@ -8,7 +8,7 @@ import { markedText } from "../parts/marks.ts";
 import { useSession } from "../parts/session.ts";
 import { visible } from "../parts/visible.tsx";
 import { moment, number, sentence } from "../parts/words.ts";
-import { findingsOf, type Member, spareVoters, toleranceText, verdictOf } from "./health.ts";
+import { findingsOf, type Member, spareVoters, standingText, verdictOf } from "./health.ts";
 import { GossipBadge, MemberTable } from "./member-table.tsx";
 import { Outsiders, Removed } from "./outsiders.tsx";
 import { Picture } from "./picture.tsx";
@@ -103,7 +103,7 @@ function Summary({ state }: { readonly state: ClusterState }): VNode {
       <div role="status">
         <h2>{title}</h2>
         <p>
-          {voters.length > 0 && toleranceText(members)} {leads && sentence(leads)}
+          {voters.length > 0 && standingText(cluster, members)} {leads && sentence(leads)}
         </p>
       </div>
       <Facts of={facts} />

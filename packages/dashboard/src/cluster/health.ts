@@ -21,10 +21,21 @@ export function spareVoters(members: readonly Pick<Member, "answers" | "role">[]
   return voters.filter(({ answers }) => answers).length - (Math.floor(voters.length / 2) + 1);
 }
 
+/** What this node can tell about the voters. One that is cut off can't know whether the others go on. */
+export function standingText(cluster: ClusterView, members: readonly Member[]): string {
+  const spare = spareVoters(members);
+  if (spare >= 0) return toleranceText(members);
+  const voters = members.filter(({ role }) => role === "voter");
+  const reached = voters.filter(({ answers }) => answers).length;
+  return cluster.leader === undefined
+    ? `This node reaches ${reached} of ${voters.length} voters, and needs ${reached - spare}. The others may still work without it.`
+    : `Only ${reached} of ${voters.length} voters responded to this node in time, but it still knows a leader.`;
+}
+
 export function toleranceText(members: readonly Pick<Member, "answers" | "role">[]): string {
   const spare = spareVoters(members);
   if (spare < 0)
-    return `Writes stop until ${counted(-spare, "more voter responds", "more voters respond")}.`;
+    return `Writes would stop until ${counted(-spare, "more voter responds", "more voters respond")}.`;
   return spare === 0
     ? "The next failure of a voter stops writes."
     : `The cluster survives ${counted(spare, "more failure")}.`;
@@ -41,8 +52,8 @@ export function verdictOf(
   findings: readonly string[],
 ): Verdict {
   if (cluster.clusterId === undefined) return { tone: "warn", title: "No cluster yet" };
-  if (spareVoters(members) < 0) return { tone: "bad", title: "No quorum" };
-  if (cluster.leader === undefined) return { tone: "bad", title: "No leader" };
+  if (cluster.leader === undefined)
+    return { tone: "bad", title: spareVoters(members) < 0 ? "No quorum in reach" : "No leader" };
   if (members.some(({ answers }) => !answers)) return { tone: "warn", title: "Degraded" };
   return findings.length > 0
     ? { tone: "warn", title: "Working, with warnings" }

@@ -1,12 +1,13 @@
 /** What can be done with one node, and what stands against it. */
+import { RECOVERY_ADVICE } from "@caucus/base";
 import { CaucusError, type Client, type KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
-import { type Member, spareVoters, toleranceText } from "../cluster/health.ts";
+import { type Member, spareVoters, standingText, toleranceText } from "../cluster/health.ts";
 import type { ClusterState } from "../cluster/use-cluster.ts";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { PATIENTLY, useSession } from "../parts/session.ts";
 import type { Live } from "../parts/use-live.ts";
-import { counted } from "../parts/words.ts";
+import { counted, sentence } from "../parts/words.ts";
 
 interface Scene {
   readonly state: ClusterState;
@@ -26,10 +27,12 @@ function obstacleOf(
   { cluster, members }: ClusterState,
   { after, obstacle }: Change,
 ): string | undefined {
-  if (spareVoters(members) < 0)
-    return `The cluster has no quorum, so it can't make any change. ${toleranceText(members)} If the others are lost for good, see caucus recover --help.`;
+  if (spareVoters(members) < 0) {
+    const advice = cluster.leader === undefined ? sentence(RECOVERY_ADVICE) : "Try again.";
+    return `No change can be made from here. ${standingText(cluster, members)} ${advice}`;
+  }
   if (cluster.leader === undefined)
-    return "The cluster has no leader now, so it can't make any change.";
+    return "This node knows no leader, so it can't make any change.";
   if (obstacle !== undefined || spareVoters(after) >= 0) return obstacle;
   return "Afterwards, too few voters would respond, and writes would stop. Add or start another one first.";
 }

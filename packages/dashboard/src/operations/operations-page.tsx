@@ -1,6 +1,6 @@
 /** Changes of the cluster. Each says first what it will do, and what the next failure would then mean. */
 import type { VNode } from "preact";
-import { toleranceText } from "../cluster/health.ts";
+import { standingText } from "../cluster/health.ts";
 import { RoleBadge } from "../cluster/member-table.tsx";
 import { Outsiders, Removed } from "../cluster/outsiders.tsx";
 import { useCluster } from "../cluster/use-cluster.ts";
@@ -65,7 +65,7 @@ function Members({ backups }: { readonly backups: VNode }): VNode {
                 ))}
               </Table>
               <Hint>
-                {toleranceText(shown.members)} To add a member, start it with{" "}
+                {standingText(shown.cluster, shown.members)} To add a member, start it with{" "}
                 <code>caucus node --id N --seed HOST:PORT</code>. If it waits, it appears here.
               </Hint>
             </>

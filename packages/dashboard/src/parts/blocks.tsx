@@ -129,7 +129,7 @@ export function Lacks({ right, what }: { readonly right: string; readonly what: 
 }
 
 export function causeOf({ cause, code, message }: CaucusError): string {
-  if (code === "no_leader") return "The cluster has no leader.";
+  if (code === "no_leader") return "This node knows no leader.";
   // The client wraps the failure of its only attempt, and a change of one key is sent as a transaction.
   const told =
     cause instanceof CaucusError && message.endsWith(cause.message) ? cause.message : message;

@@ -23,7 +23,7 @@ export const RECOVER_COMMAND: CliCommand = defineCommand({
   summary:
     "disaster recovery: makes a new cluster from one stopped node, when the majority is lost",
   about: [
-    "This is the last resort: if you can still start a majority, do that instead.",
+    "This is the last resort. Look at the other members first: they may still work while this one is cut off. If you can start a majority, do that instead.",
     "The command first reports what this node has and what may be lost. With --unsafe, it then reads a confirmation from standard input, and makes the node the only member of a cluster with a new id.",
     "The old data stays in a folder of the data directory, so the disk needs space for a second copy.",
   ],
@@ -95,7 +95,9 @@ async function riskText({
 }
 
 async function memberLine({ label, rpcAddress }: Member): Promise<string> {
-  const state = (await isListening(rpcAddress)) ? "STILL ACCEPTS CONNECTIONS" : "does not answer";
+  const state = (await isListening(rpcAddress))
+    ? "STILL ACCEPTS CONNECTIONS"
+    : "does not answer from here; look at it first";
   return `    node ${label} at ${printable(rpcAddress)} ${state}`;
 }
 

@@ -5,6 +5,7 @@ import {
   isReleaseTooOld,
   PREVIOUS_RELEASE,
   printable,
+  RECOVERY_ADVICE,
   RELEASE,
 } from "@caucus/base";
 import { checkCredentials } from "./credential-checks.ts";
@@ -109,12 +110,7 @@ function checkQuorum({ cluster, nodes }: Survey): Verdict[] {
   ).length;
   const text = `${ready} of ${voters} voters are known to be ready`;
   if (ready > voters / 2) return [ok(text)];
-  return [
-    problem(
-      `${text}, which is no majority`,
-      'bring voters back; only if most are gone for good, see "caucus recover --help"',
-    ),
-  ];
+  return [problem(`${text}, which is no majority`, `bring voters back, and ${RECOVERY_ADVICE}`)];
 }
 
 /** A cluster that is old as a whole works, so that is only a warning. */

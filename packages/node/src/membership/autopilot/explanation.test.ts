@@ -45,7 +45,12 @@ describe("what is said of the leader", () => {
     assert.match(silent, /silent: 1; .* an election should follow soon$/);
     const none = tell({ leader: undefined }, [TWO.key, THREE.key], undefined, "follower").leader;
     assert.match(none.join("; "), /^no leader is known in term 7: .* 2 of the 3 voters 1, 2, 3/);
-    assert.match(none.join("; "), /silent: 2, 3; too few of them are alive/);
+    assert.match(
+      none.join("; "),
+      /silent: 2, 3; this node reaches too few .* others may still work/,
+    );
+    const cutOff = tell({ leader: undefined }, [ONE.key, THREE.key], undefined, "follower");
+    assert.match(cutOff.departure.join(), /^this node reaches too few voters to tell/);
     const other = tell({ otherClusters: ["d".repeat(32)] }).leader;
     assert.match(other[1] ?? "", /gossip shows another Raft cluster, d+/);
   });

@@ -1,4 +1,5 @@
 /** Explains the state of a cluster in sentences, as one member sees it. Pure. */
+import { RECOVERY_ADVICE } from "@caucus/base";
 import type { MembershipPolicy } from "@caucus/kv";
 import {
   type ClusterId,
@@ -105,7 +106,7 @@ function learnerLines({ isStandby, raft: { configuration } }: ExplanationView): 
   const learners = configuration.learners.flatMap((key) => memberOf(configuration, key) ?? []);
   return learners.map(({ key, label }) =>
     isStandby?.(key)
-      ? `node ${label} is a standby: if the voters are lost for good, caucus recover makes a new cluster of its data`
+      ? `node ${label} is a standby: a new cluster can be made of its data, but ${RECOVERY_ADVICE}`
       : `node ${label} is a learner: without a leader, no learner can become a voter`,
   );
 }
@@ -132,7 +133,7 @@ function leaderLines(view: ExplanationView): readonly string[] {
   lines.push(
     canBeElected
       ? "as far as this node knows, enough of them are alive, so an election should follow soon"
-      : "too few of them are alive, so there can be no leader until others return",
+      : "this node reaches too few of them to have a leader; if it is only cut off, the others may still work",
   );
   return lines;
 }
@@ -158,6 +159,9 @@ function departureLines(view: ExplanationView): readonly string[] {
     ];
   }
   const needed = majority(voters);
+  const reached = voters.filter((key) => answers(key) !== false);
+  if ((leader === undefined || view.isLeaderSilent) && reached.length < needed)
+    return [`this node reaches too few voters to tell what would happen without ${name}`];
   const answering = others.filter((key) => answers(key) !== false);
   const living = `${answering.length} of the ${voters.length} voters (${labelsOf(configuration, answering)})`;
   if (answering.length < needed) {
