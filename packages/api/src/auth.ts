@@ -197,6 +197,12 @@ export const putRoleSchema = {
   response: changed,
 } as const;
 
+export const patchRoleSchema = {
+  ...putRoleSchema,
+  summary: "Change what the body names of a role, or create the role.",
+  description: "A list that is named replaces the old one. The other lists and limits stay.",
+} as const;
+
 const listedRole = answerOf({
   name: { type: "string" },
   is_built_in: { type: "boolean" },
@@ -238,11 +244,28 @@ export const putUserSchema = {
   tags,
   summary: "Assign additional roles to a user, or disable the user.",
   description:
-    "Replaces the roles. A password stays as it is, and so does is_disabled if it is left out.",
+    "What the body leaves out stays, and so does a password. `roles` replaces the old ones. An empty body is refused if the user has roles.",
   params: userName,
   querystring: timeout,
   body: bodyOf([], user),
-  response: userChanged,
+  response: answerOrProblem(
+    changed[200].description,
+    withOptional(
+      {
+        is_disabled: user.is_disabled,
+        was_known: {
+          type: "boolean",
+          description: "Whether the user existed before, and not only as a disabled name.",
+        },
+      },
+      changed[200].properties,
+    ),
+  ),
+} as const;
+
+export const patchUserSchema = {
+  ...putUserSchema,
+  summary: "The same as PUT, but a node before 0.11.0 refuses it instead of clearing the roles.",
 } as const;
 
 export const listUsersSchema = {
@@ -343,6 +366,11 @@ export const setQuotaSchema = {
   querystring: timeout,
   body: bodyOf(["prefix"], quota),
   response: quotas,
+} as const;
+
+export const patchQuotaSchema = {
+  ...setQuotaSchema,
+  summary: "Change the limits of a prefix's quota that the body names, and keep the other.",
 } as const;
 
 export const listQuotasSchema = {

@@ -44,7 +44,7 @@ const FORMS: Readonly<Record<string, readonly string[]>> = {
   "auth token revoke": ["0123456789abcdef"],
   "auth role set": ["a read=a"],
   "auth role delete": ["a"],
-  "auth user set": ["cert:a"],
+  "auth user set": ["cert:a --roles a"],
   "auth user delete": ["cert:a"],
   "auth quota set": ["a --keys-max 1"],
   "auth quota delete": ["a"],

@@ -1,5 +1,5 @@
 /** Who may do what: tokens, roles, users and quotas. */
-import { apiJson, type Partially } from "@caucus/base";
+import { apiJson, CaucusError, type Partially } from "@caucus/base";
 import {
   type AccessDecision,
   type AuthReceipt,
@@ -61,9 +61,14 @@ export interface AuthCalls {
   revokeToken(id: string, options?: CallOptions): Promise<AuthReceipt>;
   /** Creates or replaces the role. */
   setRole(name: string, role: RoleContent, options?: CallOptions): Promise<AuthReceipt>;
+  /** Changes only the lists and limits that `changes` names. Creates the role if there is none. */
+  updateRole(name: string, changes: RoleContent, options?: CallOptions): Promise<AuthReceipt>;
   listRoles(options?: CallOptions): Promise<readonly RoleView[]>;
   deleteRole(name: string, options?: CallOptions): Promise<AuthReceipt>;
-  /** Gives `user:NAME`, `token:NAME`, `jwt:SUBJECT` or `cert:NAME` further roles, or locks it out until `isDisabled: false`. */
+  /**
+   * Gives `user:NAME`, `token:NAME`, `jwt:SUBJECT` or `cert:NAME` further roles, or locks it out until
+   * `isDisabled: false`. What `user` leaves out stays.
+   */
   setUser(
     name: string,
     user: Partially<Omit<UserView, "name">>,
@@ -84,10 +89,19 @@ export interface AuthCalls {
     limits: QuotaLimits,
     options?: CallOptions,
   ): Promise<readonly QuotaView[]>;
+  /** Changes only the limits that it names; 0 lifts one. Resolves with all quotas. */
+  updateQuota(
+    prefix: string,
+    limits: QuotaLimits,
+    options?: CallOptions,
+  ): Promise<readonly QuotaView[]>;
   listQuotas(options?: CallOptions): Promise<readonly QuotaView[]>;
   /** The last line of each member's audit log that the cluster knows of. */
   auditHeads(options?: CallOptions): Promise<readonly StoredAuditHead[]>;
 }
+
+const LOSSY_GRANTS =
+  "the role has grants that JSON can't hold, and a node of 0.10.0 can only replace it whole; name its grants too, or upgrade the node";
 
 type Collection = "tokens" | "roles" | "users";
 
@@ -97,21 +111,8 @@ const readHeads: Read<readonly StoredAuditHead[]> = (json) =>
   listOf(readStoredAuditHead)(fieldOf(json, "heads"), "heads");
 
 export function authOf(loop: RequestLoop): AuthCalls {
-  /** Without content, deletes. */
-  async function change<Receipt>(
-    read: Read<Receipt>,
-    what: Collection,
-    name: string,
-    call?: CallOptions,
-    content?: object,
-  ): Promise<Receipt> {
-    const route =
-      `${content ? "PUT" : "DELETE"} /api/auth/${what}/${pathSegment("name", name)}` as const;
-    // Renaming the fields would turn a Set or a Map into an empty object.
-    requireLossless(content);
-    return await loop.run(stateRequest("write", route, read, { body: apiJson(content) }), call);
-  }
   return {
+    ...updatesOf(loop),
     whoami: (call) =>
       loop.run(
         { safety: "read", method: "GET", path: "/api/auth/whoami", read: readIdentity },
@@ -135,12 +136,10 @@ export function authOf(loop: RequestLoop): AuthCalls {
     listTokens: (call) => listAll(loop, "tokens", readTokenView, call),
     // If this is given a whole token, only its id goes into the URL.
     revokeToken: (id, call) =>
-      change(readAuthReceipt, "tokens", /^caucus_([^_]+)_/.exec(id)?.[1] ?? id, call),
-    setRole: (name, role, call) => change(readAuthReceipt, "roles", name, call, { ...role }),
+      change(loop, readAuthReceipt, "tokens", /^caucus_([^_]+)_/.exec(id)?.[1] ?? id, call),
+    setRole: (name, role, call) => change(loop, readAuthReceipt, "roles", name, call, { ...role }),
     listRoles: (call) => listAll(loop, "roles", readRoleView, call),
-    deleteRole: (name, call) => change(readAuthReceipt, "roles", name, call),
-    setUser: (name, user, call) =>
-      change(readUserReceipt, "users", name, call, { ...user, hasPassword: undefined }),
+    deleteRole: (name, call) => change(loop, readAuthReceipt, "roles", name, call),
     setPassword(name, password, call) {
       const route = `PUT /api/auth/users/${pathSegment("name", name)}/password` as const;
       return loop.run(stateRequest("write", route, readAuthReceipt, { body: { password } }), call);
@@ -157,14 +156,87 @@ export function authOf(loop: RequestLoop): AuthCalls {
         call,
       ),
     listUsers: (call) => listAll(loop, "users", readUserView, call),
-    deleteUser: (name, call) => change(readUserReceipt, "users", name, call),
-    setQuota(prefix, { bytesMax, keysMax }, call) {
-      const body = apiJson({ prefix, bytesMax, keysMax });
-      return loop.run(stateRequest("repeatable", "PUT /api/quotas", readQuotas, { body }), call);
-    },
+    deleteUser: (name, call) => change(loop, readUserReceipt, "users", name, call),
+    setQuota: (prefix, limits, call) => putQuota(loop, "PUT", { ...limits, prefix }, call),
     auditHeads: (call) =>
       loop.run({ safety: "read", method: "GET", path: "/api/audit/heads", read: readHeads }, call),
     listQuotas: (call) => loop.run(stateRequest("read", "GET /api/quotas", readQuotas), call),
+  };
+}
+
+/** Without content, deletes. */
+async function change<Receipt>(
+  loop: RequestLoop,
+  read: Read<Receipt>,
+  what: Collection,
+  name: string,
+  call?: CallOptions,
+  content?: object,
+  method: "PUT" | "PATCH" | "DELETE" = content ? "PUT" : "DELETE",
+): Promise<Receipt> {
+  const route = `${method} /api/auth/${what}/${pathSegment("name", name)}` as const;
+  // Renaming the fields would turn a Set or a Map into an empty object.
+  requireLossless(content);
+  return await loop.run(stateRequest("write", route, read, { body: apiJson(content) }), call);
+}
+
+function putQuota(
+  loop: RequestLoop,
+  method: "PUT" | "PATCH",
+  { bytesMax, keysMax, prefix }: QuotaLimits & { readonly prefix: string },
+  call?: CallOptions,
+): Promise<readonly QuotaView[]> {
+  const body = apiJson({ prefix, bytesMax, keysMax });
+  return loop.run(stateRequest("repeatable", `${method} /api/quotas`, readQuotas, { body }), call);
+}
+
+/**
+ * A node of 0.10.0 has no PATCH, and its PUT clears what is left out. So it gets the whole record,
+ * which can undo a change that somebody else makes at the same moment.
+ */
+function orWhole<Result>(patch: Promise<Result>, whole: () => Promise<Result>): Promise<Result> {
+  return patch.catch((thrown: unknown) => {
+    if (CaucusError.from(thrown).code !== "unsupported") throw thrown;
+    return whole();
+  });
+}
+
+function updatesOf(loop: RequestLoop): Pick<AuthCalls, "setUser" | "updateQuota" | "updateRole"> {
+  return {
+    updateRole: (name, changes, call) =>
+      orWhole(
+        change(loop, readAuthReceipt, "roles", name, call, { ...changes }, "PATCH"),
+        async () => {
+          const roles = await listAll(loop, "roles", readRoleView, call);
+          const kept = roles.find((role) => role.name === name);
+          if (changes.grants === undefined && JSON.stringify(kept?.grants ?? []).includes("\ufffd"))
+            throw new CaucusError("unsupported", LOSSY_GRANTS, { outcome: "not_applied" });
+          const named = Object.entries(changes.limits ?? {}).filter(([, max]) => max !== undefined);
+          const limits = { ...kept?.limits, ...Object.fromEntries(named) };
+          const { grants = kept?.grants, rights = kept?.rights } = changes;
+          return change(loop, readAuthReceipt, "roles", name, call, { grants, rights, limits });
+        },
+      ),
+    setUser(name, user, call) {
+      const changes = { ...user, hasPassword: undefined };
+      return orWhole(
+        change(loop, readUserReceipt, "users", name, call, changes, "PATCH"),
+        async () => {
+          const users = await listAll(loop, "users", readUserView, call);
+          const kept = users.find((each) => each.name === name);
+          const whole = { ...changes, roles: user.roles ?? kept?.roles };
+          const receipt = await change(loop, readUserReceipt, "users", name, call, whole);
+          return { ...receipt, wasKnown: kept !== undefined };
+        },
+      );
+    },
+    updateQuota: (prefix, limits, call) =>
+      orWhole(putQuota(loop, "PATCH", { ...limits, prefix }, call), async () => {
+        const quotas = await loop.run(stateRequest("read", "GET /api/quotas", readQuotas), call);
+        const kept = quotas.find((quota) => quota.prefix === prefix);
+        const { bytesMax = kept?.bytesMax, keysMax = kept?.keysMax } = limits;
+        return putQuota(loop, "PUT", { prefix, bytesMax, keysMax }, call);
+      }),
   };
 }
 

@@ -199,7 +199,7 @@ function endingOperations(document: OpenApiDocument): readonly OpenApiOperation[
 function send(api: Api, { method }: OpenApiOperation, { body, url }: Request): Promise<Reply> {
   if (method === "POST") return api.post(url, body);
   const headers = { "content-type": "application/json" };
-  return method === "PUT" && body !== undefined
+  return (method === "PUT" || method === "PATCH") && body !== undefined
     ? api.send(method, url, headers, body)
     : api.send(method, url);
 }

@@ -41,7 +41,12 @@ export const anyAuthCommand: fc.Arbitrary<AuthCommand> = fc.oneof(
   plain({ kind: fc.constant("delete-auth-record"), table: fc.constantFrom(...AUTH_TABLES), name }),
   plain({ kind: fc.constant("touch-token"), id: name, usedAtMs: number }),
   plain({ kind: fc.constant("require-auth") }),
-  plain({ kind: fc.constant("set-quota"), prefix: bytes, bytesMax: number, keysMax: number }),
+  plain({
+    kind: fc.constant("set-quota"),
+    prefix: bytes,
+    bytesMax: fc.option(number, { nil: undefined }),
+    keysMax: number,
+  }),
 );
 
 export const anyPrincipal: fc.Arbitrary<Principal> = fc.oneof(

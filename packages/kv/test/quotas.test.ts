@@ -10,7 +10,7 @@ import { anyLeaseCommand } from "../testing/lease-arbitraries.ts";
 import { anyTransact } from "../testing/transact-arbitraries.ts";
 import { put, ROOT, SecuredState } from "./secured-state.ts";
 
-function quota(prefix: string, bytesMax: number, keysMax: number): Command {
+function quota(prefix: string, bytesMax: number | undefined, keysMax: number | undefined): Command {
   return { kind: "set-quota", prefix: encodeUtf8(prefix), bytesMax, keysMax };
 }
 
@@ -71,4 +71,18 @@ test("K84: many keys are counted in steps, while they change", () => {
   for (const key of ["a/0", "a/2999", "a/3000", "a/9"]) secured.apply(ROOT, put(key, "longer"));
   secured.apply(ROOT, quota("a/", 0, 9_999));
   assertSums(secured);
+});
+
+test("from state level 16, a change of a quota keeps the limit that it does not name", () => {
+  assert.match(new SecuredState(15).outcome(ROOT, quota("a/", 10, undefined)), /^state-level/);
+  const secured = new SecuredState(16);
+  const limitsAfter = (command: Command) => {
+    assert.equal(secured.outcome(ROOT, command), "ok");
+    return readQuotas(secured.state).flatMap(({ bytesMax, keysMax }) => [bytesMax, keysMax]);
+  };
+  assert.deepEqual(limitsAfter(quota("a/", undefined, undefined)), []);
+  assert.deepEqual(limitsAfter(quota("a/", 10, undefined)), [10, 0]);
+  assert.deepEqual(limitsAfter(quota("a/", undefined, 2)), [10, 2]);
+  assert.deepEqual(limitsAfter(quota("a/", 0, undefined)), [0, 2]);
+  assert.deepEqual(limitsAfter(quota("a/", undefined, 0)), []);
 });

@@ -105,10 +105,13 @@ export interface UserReceipt {
   readonly revision: number;
   /** Whether all its credentials are refused. */
   readonly isDisabled: boolean | undefined;
+  /** Whether the user existed before, and not only as a disabled name. */
+  readonly wasKnown: boolean | undefined;
 }
 export const readUserReceipt: Read<UserReceipt> = objectOf({
   revision: ["revision", number],
   isDisabled: ["is_disabled", optional(boolean)],
+  wasKnown: ["was_known", optional(boolean)],
 });
 
 /** The token. Only its hash is stored, so it can't be shown again. */

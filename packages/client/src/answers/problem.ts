@@ -56,6 +56,7 @@ function codeOf(status: number, code: unknown): ErrorCode {
   if (status === TOO_MANY_REQUESTS) return "rate_limited";
   if (status === 401) return "unauthenticated";
   if (status === 403) return "permission_denied";
+  if (status === 405) return "unsupported";
   if (status === 408 || status === 504) return "timeout";
   if (status < 400 || status === 502 || status === 503) return "unavailable";
   return status < 500 ? "invalid_argument" : "internal";

@@ -14,7 +14,7 @@ import { clock } from "./clock.ts";
 import { abortError, Scope } from "./scope.ts";
 
 export interface ApiRequest {
-  readonly method: "GET" | "POST" | "PUT" | "DELETE";
+  readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** Starts with a slash; excludes the query. */
   readonly path: string;
   readonly query?: Query;

@@ -115,7 +115,7 @@ function isPreflight(request: FastifyRequest): boolean {
 function answerPreflight(reply: FastifyReply): FastifyReply {
   return reply
     .code(204)
-    .header("access-control-allow-methods", "GET, HEAD, POST, PUT, DELETE")
+    .header("access-control-allow-methods", "GET, HEAD, POST, PUT, PATCH, DELETE")
     .header(
       "access-control-allow-headers",
       `Content-Type, Accept, Authorization, If-Match, If-None-Match, Last-Event-ID, traceparent, tracestate, ${CLUSTER_HEADER}, X-Consul-Token`,

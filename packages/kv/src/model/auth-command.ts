@@ -103,12 +103,15 @@ export const AUTH_TABLES: readonly AuthTable[] = [
 export interface SetQuota {
   readonly kind: "set-quota";
   readonly prefix: Uint8Array;
-  /** Of keys and current values together. */
-  readonly bytesMax: number;
-  readonly keysMax: number;
+  /** Of keys and current values together. From state level 16, undefined keeps a limit as it is. */
+  readonly bytesMax: number | undefined;
+  readonly keysMax: number | undefined;
 }
 
-export interface Quota extends Omit<SetQuota, "kind"> {
+export interface Quota {
+  readonly prefix: Uint8Array;
+  readonly bytesMax: number;
+  readonly keysMax: number;
   readonly bytes: number;
   readonly keys: number;
   /** Keys from this one on are not in the sums yet; undefined once all are. */

@@ -83,6 +83,8 @@ export const STATE_LEVEL = {
   statusInEvents: 15,
   /** 0.11.0: the state records what the removal of a node took, which that node may restore. */
   recordedRemovals: 16,
+  /** Also 0.11.0: a change of a quota can keep one of its limits. */
+  keptLimits: 16,
 } as const;
 
 /** The newest state level that this build knows. */

@@ -14,5 +14,5 @@ export function dateText(atMs: number | undefined): string {
 }
 
 export function limitOption(doc: string): IntegerOption {
-  return { type: "integer", settableBy: "flag", defaultText: "no limit", doc };
+  return { type: "integer", min: 0, settableBy: "flag", defaultText: "as it is, or no limit", doc };
 }

@@ -43,6 +43,7 @@ const SET = defineChange({
   summary: "limits the number and size of the keys with a prefix",
   about: [
     "Writes beyond the quota are refused, but one that does not increase the usage is always allowed.",
+    "A limit that you don't name stays, and one of 0 is lifted.",
   ],
   positionals: [PREFIX],
   schema: {
@@ -58,7 +59,11 @@ const SET = defineChange({
     }
     const client = clientOf(flags);
     await checkPrefix(client, prefix, flags);
-    return printQuotas(context, flags, await client.auth.setQuota(prefix, { bytesMax, keysMax }));
+    return printQuotas(
+      context,
+      flags,
+      await client.auth.updateQuota(prefix, { bytesMax, keysMax }),
+    );
   },
 });
 

@@ -10,7 +10,7 @@ import {
   tableText,
 } from "@caucus/cli-base";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
-import type { GrantView, RoleContent } from "@caucus/client";
+import type { GrantView, RoleContent, RoleView } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { limitOption, namesIn } from "./auth-text.ts";
 
@@ -18,9 +18,10 @@ const NAME = { name: "NAME", doc: "The name of the role." } as const;
 
 const SET = defineChange({
   name: "auth role set",
-  summary: "creates or replaces a role",
+  summary: "creates or changes a role",
   about: [
     "For example: caucus auth role set worker 'read,write,delete=jobs/*' read=config cluster:view",
+    "Changes only what you name. If you name any PERMISSION, those replace all that the role had. A limit of 0 is lifted.",
     "A user may do what any of its roles allows, within the strictest of their limits.",
   ],
   positionals: [
@@ -38,6 +39,11 @@ const SET = defineChange({
     streams: limitOption("Watches and waits for locks of each user, on each node."),
     leases: limitOption("For each user, in the whole cluster."),
     sessions: limitOption("For each user, in the whole cluster."),
+    noPermissions: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Takes all permissions from the role.",
+    },
     literal: {
       type: "flag",
       settableBy: "flag",
@@ -53,11 +59,26 @@ const SET = defineChange({
         `${folder} covers only the one key of that name; for a prefix, write '${folder}*', and for that key, add --literal`,
       );
     const { leases, requestsPerSecond, sessions, streams, writeBytesPerSecond } = flags;
+    const limits = { requestsPerSecond, writeBytesPerSecond, streams, leases, sessions };
+    if (flags.noPermissions && permissions.length > 0)
+      throw new ExitError("usage", "give either PERMISSION or --no-permissions, not both");
+    const hasPermissions = flags.noPermissions || permissions.length > 0;
+    const { auth } = clientOf(flags);
+    if (!hasPermissions && Object.values(limits).every((max) => max === undefined)) {
+      const role = (await auth.listRoles()).find((each) => each.name === name);
+      if (role !== undefined && contentText(role) !== "")
+        throw new ExitError(
+          "usage",
+          `role ${name} exists, so name what to change: its permissions, --no-permissions or a limit`,
+        );
+    }
     // The node checks the words, and says which it knows.
-    const receipt = await clientOf(flags).auth.setRole(name, {
-      grants: permissions.filter((text) => text.includes("=")).map(grantOf),
-      rights: permissions.filter((text) => !text.includes("=")),
-      limits: { requestsPerSecond, writeBytesPerSecond, streams, leases, sessions },
+    const receipt = await auth.updateRole(name, {
+      ...(hasPermissions && {
+        grants: permissions.filter((text) => text.includes("=")).map(grantOf),
+        rights: permissions.filter((text) => !text.includes("=")),
+      }),
+      limits,
     } as RoleContent);
     print(context, flags, receipt, `role ${name} is set`);
     return "ok";
@@ -77,6 +98,13 @@ function grantText({ allow, from, key, prefix, to = "" }: GrantView): string {
   return `${allow.join()}=${key ?? (prefix === undefined ? `[${from},${to})` : `${prefix}*`)}`;
 }
 
+function contentText({ grants, limits, rights }: RoleView): string {
+  const set = Object.entries(limits).flatMap(([field, max]) =>
+    max > 0 ? `--${optionName(field)} ${max}` : [],
+  );
+  return [...grants.map(grantText), ...rights, ...set].join(" ");
+}
+
 const LIST = defineCommand({
   name: "auth role list",
   summary: "lists the roles, and what they allow",
@@ -84,16 +112,7 @@ const LIST = defineCommand({
   schema: CLIENT_SCHEMA,
   async run(flags, context) {
     const roles = await clientOf(flags).auth.listRoles();
-    const rows = roles.map(({ grants, isBuiltIn, limits, name, rights }) => {
-      const set = Object.entries(limits).flatMap(([field, max]) =>
-        max > 0 ? `--${optionName(field)} ${max}` : [],
-      );
-      return [
-        name,
-        isBuiltIn ? "yes" : "no",
-        [...grants.map(grantText), ...rights, ...set].join(" "),
-      ];
-    });
+    const rows = roles.map((role) => [role.name, role.isBuiltIn ? "yes" : "no", contentText(role)]);
     print(context, flags, { roles }, tableText([["NAME", "BUILT-IN", "ALLOWS"], ...rows]));
     return "ok";
   },

@@ -13,6 +13,7 @@ import {
   tableText,
 } from "@caucus/cli-base";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
+import type { Client, UserReceipt } from "@caucus/client";
 import { givenValue } from "../client/arguments.ts";
 import { defineChange } from "../client/fence.ts";
 import { namesIn, namesText } from "./auth-text.ts";
@@ -26,8 +27,8 @@ const SET = defineChange({
   name: "auth user set",
   summary: "grants a user more roles, or disables or enables the user",
   about: [
-    "Replaces the roles that were set earlier. A password stays, and a disabled user stays disabled until --enabled. This is the only way to give roles to a client certificate.",
-    "If you disable a token:NAME that no token has, it is disabled, but the command exits with 8.",
+    "Changes only what you name, and creates the user if there is none. --roles replaces the roles that were set earlier. This is the only way to give roles to a client certificate.",
+    "If you disable a token:NAME or user:NAME that does not exist, the name is disabled, but the command exits with 8.",
   ],
   positionals: [USER],
   schema: {
@@ -36,6 +37,12 @@ const SET = defineChange({
       settableBy: "flag",
       aliases: ["role"],
       doc: "Roles besides those of its credential, separated by commas.",
+    },
+    noRoles: {
+      type: "flag",
+      settableBy: "flag",
+      excludes: ["roles"],
+      doc: "Takes away the roles that were set with --roles.",
     },
     disabled: { type: "flag", settableBy: "flag", doc: "Refuses all credentials of this user." },
     enabled: {
@@ -49,21 +56,41 @@ const SET = defineChange({
   async run(flags, context, [name = ""]) {
     const isDisabled = flags.disabled || flags.enabled ? flags.disabled : undefined;
     const { auth } = clientOf(flags);
-    const receipt = await auth.setUser(name, { roles: namesIn(flags.roles), isDisabled });
-    // The lock-out comes first, so that it holds even if the list can't be read.
-    if (isDisabled && name.startsWith("token:")) {
-      const tokens = await auth.listTokens();
-      if (!tokens.some((token) => `token:${token.name}` === name))
+    const roles = flags.noRoles || flags.roles !== undefined ? namesIn(flags.roles) : undefined;
+    if (roles === undefined && isDisabled === undefined) {
+      const user = (await auth.listUsers()).find((each) => each.name === name);
+      if (user !== undefined && user.roles.length > 0)
         throw new ExitError(
-          "notFound",
-          `user ${name} is disabled, but no token has that name, so nobody was locked out; caucus auth token list shows the names`,
+          "usage",
+          `user ${name} exists, so name what to change: --roles, --no-roles, --disabled or --enabled`,
         );
     }
+    const receipt = await auth.setUser(name, { roles, isDisabled });
+    // The lock-out comes first, so that it holds even if the lists can't be read.
+    const doubt = isDisabled ? await whyNobody(auth, name, receipt) : undefined;
+    if (doubt !== undefined)
+      throw new ExitError("notFound", `user ${name} is disabled, but ${doubt}`);
     const stays = isDisabled === undefined && receipt.isDisabled;
     print(context, flags, receipt, `user ${name} is set${stays ? STAYS_DISABLED : ""}`);
     return "ok";
   },
 });
+
+/** Caucus has no list of the JWTs and certificates that exist, so their names are never in doubt. */
+async function whyNobody(
+  auth: Client["auth"],
+  name: string,
+  { wasKnown }: UserReceipt,
+): Promise<string | undefined> {
+  if (name.startsWith("token:")) {
+    if ((await auth.listTokens()).some((token) => `token:${token.name}` === name)) return undefined;
+    return "no token has that name, so nobody was locked out; caucus auth token list shows the names";
+  }
+  if (!name.startsWith("user:") || wasKnown !== false) return undefined;
+  const certificate = name.replace("user:", "cert:");
+  if ((await auth.listUsers()).some((user) => user.name === certificate)) return undefined;
+  return "no user had that name, so only a certificate with that common name is locked out; caucus auth user list shows the names";
+}
 
 const LIST = defineCommand({
   name: "auth user list",

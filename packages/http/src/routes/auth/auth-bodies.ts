@@ -20,24 +20,27 @@ export function namedRange(fields: Omit<GrantBody, "allow">, field: string): Key
   throw invalid(`${field} must have key, prefix or from; for all keys, give an empty prefix`);
 }
 
+/** What the body leaves out is taken from `kept`. */
 export function roleRecord(
   name: string,
-  { grants = [], limits = {}, rights = [] }: FromSchema<typeof putRoleSchema.body>,
+  { grants, limits = {}, rights }: FromSchema<typeof putRoleSchema.body>,
+  kept?: RoleRecord,
 ): RoleRecord {
+  const named = grants?.map((grant, place) => ({
+    verbs: grant.allow,
+    ...namedRange(grant, `grants[${place}]`),
+  }));
   return {
     kind: "role",
     name,
-    grants: grants.map((grant, place) => ({
-      verbs: grant.allow,
-      ...namedRange(grant, `grants[${place}]`),
-    })),
-    rights,
+    grants: named ?? kept?.grants ?? [],
+    rights: rights ?? kept?.rights ?? [],
     limits: {
-      requestsPerSecond: limits.requests_per_second ?? 0,
-      writeBytesPerSecond: limits.write_bytes_per_second ?? 0,
-      streams: limits.streams ?? 0,
-      leases: limits.leases ?? 0,
-      sessions: limits.sessions ?? 0,
+      requestsPerSecond: limits.requests_per_second ?? kept?.limits.requestsPerSecond ?? 0,
+      writeBytesPerSecond: limits.write_bytes_per_second ?? kept?.limits.writeBytesPerSecond ?? 0,
+      streams: limits.streams ?? kept?.limits.streams ?? 0,
+      leases: limits.leases ?? kept?.limits.leases ?? 0,
+      sessions: limits.sessions ?? kept?.limits.sessions ?? 0,
     },
   };
 }

@@ -10,6 +10,8 @@ import {
   listRolesSchema,
   listTokensSchema,
   listUsersSchema,
+  patchRoleSchema,
+  patchUserSchema,
   putAuthSettingsSchema,
   putRoleSchema,
   putUserSchema,
@@ -136,6 +138,14 @@ function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
   app.put("/api/auth/roles/:name", plain(access, putRoleSchema), (request) =>
     tables.put(request, roleRecord(request.params.name, request.body)),
   );
+  app.patch("/api/auth/roles/:name", plain(access, patchRoleSchema), async (request) => {
+    const { body, caller, context, params } = request;
+    const control = tables.control();
+    const revision = await changeAuth(control, caller, context.options, () => ({
+      puts: [roleRecord(params.name, body, control.read("role", params.name))],
+    }));
+    return { revision };
+  });
   app.get("/api/auth/roles", plain(access, listRolesSchema), async (request) => {
     const { more, records } = await tables.page(request, "role", BUILT_IN_ROLES);
     return { roles: records.map(roleBody), more };
@@ -143,16 +153,12 @@ function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
   app.delete("/api/auth/roles/:name", plain(access, deleteRoleSchema), (request) =>
     tables.delete(request, "role", request.params.name),
   );
-  app.put("/api/auth/users/:name", plain(access, putUserSchema), async (request) => {
-    const { is_disabled: wanted, roles = [] } = request.body;
-    const { name } = request.params;
-    return tables.changeUser(request, name, (before, { hasEtcdUsers }) => {
-      if (hasEtcdUsers && roles.length > 0 && name.startsWith(USER_PREFIXES.certificate))
-        throw new CaucusError("conflict", ROLES_WITHOUT_EFFECT, { outcome: "not_applied" });
-      const isDisabled = wanted ?? before?.isDisabled ?? false;
-      return { kind: "user", name, roles, isDisabled, password: before?.password };
-    });
-  });
+  app.put("/api/auth/users/:name", plain(access, putUserSchema), (request) =>
+    setUser(tables, request, request.params.name, request.body),
+  );
+  app.patch("/api/auth/users/:name", plain(access, patchUserSchema), (request) =>
+    setUser(tables, request, request.params.name, request.body),
+  );
   app.get("/api/auth/users", plain(access, listUsersSchema), async (request) => {
     const { more, records } = await tables.page(request, "user");
     const users = records.map(({ isDisabled, name, password, roles }) => ({
@@ -171,6 +177,32 @@ function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
       return before.isDisabled ? { kind: "user", name, roles: [], isDisabled: true } : undefined;
     });
   });
+}
+
+async function setUser(
+  tables: AuthTables,
+  request: AuthRequest,
+  name: string,
+  body: FromSchema<typeof putUserSchema.body>,
+): Promise<FromSchema<(typeof putUserSchema.response)[200]>> {
+  let wasKnown = false;
+  const receipt = await tables.changeUser(request, name, (before, { hasEtcdUsers }) => {
+    if (hasEtcdUsers && body.roles?.length && name.startsWith(USER_PREFIXES.certificate))
+      throw new CaucusError("conflict", ROLES_WITHOUT_EFFECT, { outcome: "not_applied" });
+    const { isDisabled = false, password, roles = [] } = before ?? {};
+    // Whoever sends this to take the roles away must not be told that it has worked.
+    if ((body.roles ?? body.is_disabled) === undefined && roles.length > 0)
+      throw invalid(`${quote(name)} has roles, so name roles or is_disabled; roles: [] takes them`);
+    wasKnown = before !== undefined && (!isDisabled || roles.length > 0 || password !== undefined);
+    return {
+      kind: "user",
+      name,
+      roles: body.roles ?? roles,
+      isDisabled: body.is_disabled ?? isDisabled,
+      password,
+    };
+  });
+  return { ...receipt, was_known: wasKnown };
 }
 
 function registerSettings(app: TypedApp, tables: AuthTables): void {

@@ -22,6 +22,7 @@ import {
   type Field,
   listOf,
   oneOf,
+  optional,
   readListCount,
   struct,
   VARINT,
@@ -36,6 +37,8 @@ import { dropMissingRoles } from "./missing-roles.ts";
 import { setQuota } from "./quota-records.ts";
 import { type RequiredPermission, TO_HAVE_SECRET, toHave } from "./required-permission.ts";
 import { lengthProblem, nameProblem, recordProblem } from "./validate-auth.ts";
+
+const NAMED_LIMIT = VARINT as Field<number | undefined>;
 
 export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
   "put-auth-record": {
@@ -113,11 +116,17 @@ export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
   "set-quota": {
     number: 33,
     level: STATE_LEVEL.rights,
-    fields: { prefix: bytesField(), bytesMax: VARINT, keysMax: VARINT },
+    fields: { prefix: bytesField(), bytesMax: NAMED_LIMIT, keysMax: NAMED_LIMIT },
+    variant: {
+      isFor: ({ bytesMax, keysMax }) => bytesMax === undefined || keysMax === undefined,
+      number: 66,
+      level: STATE_LEVEL.keptLimits,
+      fields: { prefix: bytesField(), bytesMax: optional(VARINT), keysMax: optional(VARINT) },
+    },
     problem: ({ bytesMax, keysMax, prefix }) =>
       lengthProblem("prefix", prefix) ??
-      numberProblem("bytesMax", bytesMax, 0) ??
-      numberProblem("keysMax", keysMax, 0),
+      numberProblem("bytesMax", bytesMax ?? 0, 0) ??
+      numberProblem("keysMax", keysMax ?? 0, 0),
     permissions: () => [toHave("cluster:operate")],
     needsDiskSpace: false,
     execute: setQuota,

@@ -32,10 +32,12 @@ export function quotaBytes(key: Uint8Array, stored: Uint8Array | undefined): num
 export function setQuota(
   state: PendingState,
   counters: StateCounters,
-  { bytesMax, keysMax, prefix }: SetQuota,
+  command: SetQuota,
 ): Executed {
+  const { prefix } = command;
   const before = readQuotas(state);
   const known = before.find((quota) => compareBytes(quota.prefix, prefix) === 0);
+  const { bytesMax = known?.bytesMax ?? 0, keysMax = known?.keysMax ?? 0 } = command;
   const quotas = before.filter((quota) => quota !== known);
   let isCounted = true;
   if (bytesMax > 0 || keysMax > 0) {
