@@ -1,6 +1,10 @@
 #!/usr/bin/env node
 /** Committed, unlike dist/, so that npm can link the command before the first build. */
 
+// Without a listener, SIGUSR1 opens a debugger, through which every local user can run code here.
+// --disable-sigusr1 would not do: it blocks the signal, which `caucus lock` must pass on.
+process.on("SIGUSR1", () => {});
+
 // npm only warns of `engines`, and an older Node.js could fail long after the start.
 const [major, minor] = process.versions.node.split(".").map(Number);
 if (major < 26 || (major === 26 && minor < 1)) {
@@ -8,6 +12,14 @@ if (major < 26 || (major === 26 && minor < 1)) {
     `caucus: Node.js 26.1 or newer is needed; this is ${process.versions.node}\n`,
   );
   process.exit(5);
+}
+
+// The signal may have come while Node.js was starting, and another thread may still be acting on it.
+const nodeOptions = `${process.execArgv} ${process.env.NODE_OPTIONS}`;
+if (process.features.inspector && !/--inspect(?![-_]port)/.test(nodeOptions)) {
+  const { close } = process.getBuiltinModule("node:inspector");
+  close();
+  setTimeout(close, 100).unref();
 }
 
 // An import would load all that node:fs can do, streams included.

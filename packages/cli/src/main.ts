@@ -46,3 +46,6 @@ process.exitCode = await runCaucus(process.argv.slice(2), COMMANDS, {
   stdin: () => process.stdin,
   environment: process.env,
 });
+
+// Left to itself, Node.js drops its signal listeners some milliseconds before it exits, and SIGUSR1 kills it.
+process.once("beforeExit", () => process.exit());

@@ -88,7 +88,7 @@ export function isJournal({
   return journalStream === `${dev}:${ino}`;
 }
 
-/** Until `ended`, SIGUSR2 switches to debug and back. SIGUSR1 would start the debugger of Node.js. */
+/** Until `ended`, SIGUSR2 switches to debug and back. */
 export function switchOnSignal(level: LogLevelSwitch, ended: AbortSignal): void {
   const usual = level.configured === "debug" ? "info" : level.configured;
   const toggle = (): void => level.set(level.current === "debug" ? usual : "debug");

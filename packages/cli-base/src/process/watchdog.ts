@@ -9,16 +9,17 @@ export const SHELL = "/bin/sh";
 
 /**
  * Its input names the leader of the job and, after a minus, the group of the current timer. The input
- * ends when this process does.
+ * ends when this process does. SIGUSR1, which a supervisor may send to all of a service, ends neither
+ * this shell nor a timer.
  */
-const WATCHDOG = `${KILL_JOB}
+const WATCHDOG = `trap "" USR1; ${KILL_JOB}
   job= timer=
   while read -r line; do case $line in -*) timer=$line;; *) job=$line;; esac; done
   [ -z "$job" ] || kill_job "$job"
   [ -z "$timer" ] || kill -s KILL -- "$timer"`;
 
 /** The trap makes it wait for its `sleep`, which would otherwise stay as a zombie in a container. */
-const TIMER = `${KILL_JOB}
+const TIMER = `trap "" USR1; ${KILL_JOB}
   trap exit TERM; sleep "$1" || exit; kill_job "$2"`;
 
 /** The variables that a shell sets when it starts. */
@@ -38,7 +39,7 @@ export interface Watched {
 export function spawnWatched(
   [file = "", ...args]: readonly string[],
   env: Environment,
-  stdio: readonly IOType[] = ["inherit", "inherit", "inherit"],
+  stdio: readonly (IOType | number)[] = ["inherit", "inherit", "inherit"],
 ): Watched {
   const watchdog = startWatchdog();
   if (watchdog !== undefined && canShellStart(file, env)) {

@@ -3,6 +3,7 @@ import { mkdtempSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { NO_DEBUGGER } from "../main-path.ts";
 import type { SpawnedNode } from "./spawn-node.ts";
 
 /** Reads the pid of each node that starts, and its negative when that ends. Its input ends with its parent. */
@@ -23,7 +24,7 @@ export class ScratchFolder {
 
   constructor(prefix: string) {
     this.path = mkdtempSync(join(tmpdir(), prefix));
-    this.#janitor = spawn(process.execPath, ["--eval", JANITOR, this.path], {
+    this.#janitor = spawn(process.execPath, [NO_DEBUGGER, "--eval", JANITOR, this.path], {
       detached: true,
       env: { ...process.env, NODE_OPTIONS: "" },
       stdio: ["pipe", "ignore", "ignore"],

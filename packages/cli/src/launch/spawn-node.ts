@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import type { Environment } from "@caucus/cli-base";
-import { MAIN_PATH } from "../main-path.ts";
+import { MAIN_PATH, NO_DEBUGGER } from "../main-path.ts";
 
 export interface SpawnOptions {
   /** What follows `caucus node`. */
@@ -44,7 +44,8 @@ const ERROR_LENGTH_MAX = 4_000;
 /** Standard input is a pipe: when it closes, the node knows that its parent is gone, even after kill -9. */
 export function spawnNode(options: SpawnOptions): SpawnedNode {
   const { args, environment, isDetached = false, onLine, program = [MAIN_PATH] } = options;
-  const child = spawn(process.execPath, [...program, "node", "--exit-with-parent", ...args], {
+  const argv = [NO_DEBUGGER, ...program, "node", "--exit-with-parent", ...args];
+  const child = spawn(process.execPath, argv, {
     detached: isDetached,
     env: environment,
     stdio: ["pipe", "pipe", "pipe", "ipc"],

@@ -6,7 +6,7 @@ export interface DemoChild extends SpawnedNode {
   readonly label: number;
 }
 
-/** Not SIGUSR1, which makes Node.js start its debugger. */
+/** Not SIGUSR1, which Node.js blocks under --disable-sigusr1. */
 const REVIVE_SIGNAL = "SIGUSR2";
 
 /** Reports nodes that end, and restarts them when the demo receives {@link REVIVE_SIGNAL}. */

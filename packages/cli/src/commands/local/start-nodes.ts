@@ -4,7 +4,7 @@ import { accessSync, closeSync, constants, mkdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { EXIT_CODES, ExitError, type ExitName, type ProgressBar } from "@caucus/cli-base";
 import { checkPorts } from "@caucus/cli-base/process";
-import { MAIN_PATH } from "../../main-path.ts";
+import { MAIN_PATH, NO_DEBUGGER } from "../../main-path.ts";
 import { type ClusterDirectory, type LocalNode, openLog } from "./cluster-directory.ts";
 import { lastLine } from "./follow-log.ts";
 import type { NodeConf } from "./node-conf.ts";
@@ -109,6 +109,7 @@ function spawnNode(node: LocalNode, level: string | undefined): ChildProcess {
   const log = openLog(node, "append");
   try {
     const argv = [
+      NO_DEBUGGER,
       MAIN_PATH,
       ...nodeArguments(node),
       ...(level === undefined ? [] : ["--log-level", level]),
