@@ -139,7 +139,10 @@ test("a watch runs a command for each change, which gets keys and values as data
     assert.equal(JSON.parse(deletion?.[4] ?? "").previous.value, "zero");
     assert.match(deletion?.[4] ?? "", /^[^\n]+\n$/);
     const missing = await shellAt(CAUCUS_ENDPOINT)("kv watch --revision 1 -- --l no-such-program");
-    assert.match(missing, /^\d+ caucus: "no-such-program" can't be started.*--revision 5 begins/);
+    assert.match(
+      missing,
+      /^127 .*--revision 5 begins.*\ncaucus: "no-such-program" can't be started/,
+    );
   }));
 
 test("a watch that is stopped ends its command first", () =>

@@ -43,6 +43,7 @@ import {
 } from "@caucus/migrate";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
+import { keyText } from "../undo/differences.ts";
 import { clusterSource } from "../undo/key-source.ts";
 import { ENCRYPTION_CHECKED_OPTION } from "../undo/kubernetes-encryption.ts";
 import {
@@ -361,7 +362,7 @@ async function rehearse(
   }
   await printLines(stdout, flags, plan(), (one) =>
     printable(
-      `${one.action}  ${one.key}  ${shownValue(one)}${one.flags ? `  flags ${one.flags}` : ""}`,
+      `${one.action}  ${keyText(one)}  ${shownValue(one)}${one.flags ? `  flags ${one.flags}` : ""}`,
     ),
   );
   if (refused !== undefined) throw existsAlready(refused, job.unit);

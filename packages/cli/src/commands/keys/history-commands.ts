@@ -26,6 +26,8 @@ import {
 } from "../client/given-revision.ts";
 import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { reporter, untilStopped } from "../client/until-stopped.ts";
+import { keyText } from "../undo/differences.ts";
+import { watchKeys } from "./watched-keys.ts";
 
 const LINES =
   "Each line has the revision, what happened, the key and the value. Long values are cut; --json prints them in full, one object per line.";
@@ -38,6 +40,7 @@ export const WATCH: CliCommand = defineCommand({
     "Runs until it is stopped, and misses no change when nodes fail.",
     LINES,
     "A COMMAND runs once for each change, one after another, and without a shell. It finds the change in WATCH_KEY, WATCH_TYPE and WATCH_REVISION, and the new value on its standard input, or with --json the whole change. WATCH_KEY_ENCODING is base64 for a key that is no text. If the command fails, caucus ends with its exit code.",
+    "A run lasts until all of its processes have ended, and they end with caucus; start a daemon with setsid. Whenever caucus ends, it names the --revision from which to go on.",
   ],
   positionals: [
     {
@@ -60,6 +63,12 @@ export const WATCH: CliCommand = defineCommand({
       "the next revision",
       "from",
     ),
+    initial: {
+      type: "flag",
+      settableBy: "flag",
+      excludes: ["revision"],
+      doc: "Begins with a put for each key that exists, and goes on with the changes.",
+    },
     previous: {
       type: "flag",
       settableBy: "flag",
@@ -79,8 +88,9 @@ export const WATCH: CliCommand = defineCommand({
       const found = await resolveRevision(flags.revision, client, context);
       const from = found && typeof flags.revision === "string" ? found + 1 : found;
       const options = { ...lasting, from, previous: flags.previous };
-      const watch = client.watch(flags.exact ? { key: prefix } : prefix, options);
-      if (argv.length === 0) return printLines(context.stdout, flags, watch, changeText);
+      const selection = { prefix, isExact: flags.exact };
+      const watch = await watchKeys(client, selection, options, flags.initial);
+      if (argv.length === 0) return printLines(context.stdout, flags, watch.changes, changeText);
       // Load on demand: no other command of `caucus kv` starts a process.
       const { runForChanges } = await import("./run-for-changes.ts");
       const access = { ...accessVariables(flags), CAUCUS_ENDPOINT: flags.endpoint.join() };
@@ -119,12 +129,12 @@ export const HISTORY: CliCommand = defineCommand({
 });
 
 function changeText(change: Change): string {
-  const { key, previous, revision, type } = change;
+  const { previous, revision, type } = change;
   const value = change.type === "put" ? `  ${shownValue(change)}` : "";
   const why = change.previousWithheld === true ? "not shown to this token" : "compacted";
   const missing = change.previousCompacted === true ? `  (what it was is ${why})` : "";
   const before = previous === undefined ? missing : `  (was ${shownValue(previous)})`;
-  return printable(`${revision}  ${type}  ${key}${value}${before}`);
+  return printable(`${revision}  ${type}  ${keyText(change)}${value}${before}`);
 }
 
 export const COMPACT: CliCommand = defineChange({

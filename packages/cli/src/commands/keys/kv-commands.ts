@@ -1,8 +1,9 @@
 /** `caucus kv`: reads and writes keys from a shell. Values can be arbitrary bytes. */
 
-import { apiJson, printable } from "@caucus/base";
+import { apiJson } from "@caucus/base";
 import {
   type AnySchema,
+  type ByteSink,
   bytesOf,
   type CliCommand,
   defineCommand,
@@ -19,9 +20,11 @@ import { KEY, missingKey } from "../client/arguments.ts";
 import { resolveRevision, revisionOption } from "../client/given-revision.ts";
 import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { USAGE } from "../cluster/load-commands.ts";
+import { type KeyName, keyText } from "../undo/differences.ts";
 import { CHANGES, DIFF } from "../undo/past-commands.ts";
 import { REVERT } from "../undo/revert-command.ts";
 import { COMPACT, HISTORY, RETENTION, WATCH } from "./history-commands.ts";
+import { printKeyLines } from "./key-lines.ts";
 import { DELETE, PUT, TXN } from "./write-commands.ts";
 
 const READ_SCHEMA = {
@@ -85,7 +88,11 @@ const LIST_SCHEMA = {
     placeholder: "KEY",
     doc: "Lists only keys after this one.",
   },
-  keysOnly: { type: "flag", settableBy: "flag", doc: "Prints only the keys, one per line." },
+  keysOnly: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Prints only the keys, one per line. Unless that goes to a terminal, it exits with 11 at a key that a line can't hold. With --json, a key that is not UTF-8 is an object with key and key_encoding.",
+  },
   literal: LITERAL_PREFIX,
   ...READ_SCHEMA,
 } as const satisfies AnySchema;
@@ -117,12 +124,9 @@ const LIST: CliCommand = defineCommand({
     const { stderr, stdout } = context;
     let isFirst = true;
     for await (const page of pagesOf(client, prefix, at, flags)) {
-      const text = flags.json
-        ? jsonPart(page, isFirst, flags)
-        : linesOf(page.entries, isFirst, flags, stdout.isTTY === true);
-      isFirst = false;
       // The reader may have gone, as head does.
-      if (await new Promise((resolve) => stdout.write(text, resolve))) break;
+      if (!(await printPage(stdout, page, isFirst, flags))) break;
+      isFirst = false;
       if (page.isLast && page.more && !flags.json)
         stderr.write(`there are more keys; continue with ${goOn(page.entries)}\n`);
     }
@@ -167,6 +171,18 @@ async function* pagesOf(
   }
 }
 
+/** Resolves with false if the reader has gone. */
+function printPage(
+  stdout: ByteSink,
+  page: Page,
+  isFirst: boolean,
+  flags: ListFlags,
+): Promise<boolean> {
+  if (flags.keysOnly && !flags.json) return printKeyLines(stdout, page.entries);
+  const text = flags.json ? jsonPart(page, isFirst, flags) : tablePart(page.entries, isFirst);
+  return new Promise((resolve) => stdout.write(text, (error) => resolve(!error)));
+}
+
 function goOn(entries: readonly ListEntry[]): string {
   const last = entries.at(-1);
   if (last?.keyEncoding === "base64") return "a higher --limit";
@@ -176,22 +192,21 @@ function goOn(entries: readonly ListEntry[]): string {
 /** The parts of all pages make one document. */
 function jsonPart(page: Page, isFirst: boolean, { keysOnly }: ListFlags): string {
   const { more, revision } = page;
-  const entries = page.entries.map((entry) => (keysOnly ? entry.key : apiJson(entry)));
+  const entries = page.entries.map((entry) => apiJson(keysOnly ? nameOf(entry) : entry));
   const whole = jsonText({ entries, more, revision });
   const start = isFirst ? 0 : whole.indexOf("[") + 1;
   const part = whole.slice(start, page.isLast ? undefined : whole.lastIndexOf("\n  ]"));
   return isFirst || entries.length === 0 ? part : `,${part}`;
 }
 
-function linesOf(
-  entries: readonly ListEntry[],
-  isFirst: boolean,
-  { keysOnly }: ListFlags,
-  isTerminal: boolean,
-): string {
-  if (keysOnly) return entries.map(({ key }) => `${isTerminal ? printable(key) : key}\n`).join("");
-  const rows = entries.map(({ key, modRevision, version, ...stored }) => [
-    key,
+/** A string is always the key itself. */
+function nameOf({ key, keyEncoding }: KeyName): string | KeyName {
+  return keyEncoding === "base64" ? { key, keyEncoding } : key;
+}
+
+function tablePart(entries: readonly ListEntry[], isFirst: boolean): string {
+  const rows = entries.map(({ modRevision, version, ...stored }) => [
+    keyText(stored),
     shownValue(stored),
     String(version),
     String(modRevision),

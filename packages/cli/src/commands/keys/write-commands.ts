@@ -28,6 +28,7 @@ import { givenValue, KEY, missingKey } from "../client/arguments.ts";
 import { FENCE_SCHEMA, fenceOf } from "../client/fence.ts";
 import { checkPrefix, LITERAL_PREFIX } from "../client/literal.ts";
 import { ttlArgument, withLease } from "../locks/lease-arguments.ts";
+import { keyText } from "../undo/differences.ts";
 import { type DeletedKeys, deleteInPieces } from "./delete-in-pieces.ts";
 
 /**
@@ -320,8 +321,8 @@ function parseTransaction(given: string | Uint8Array): object {
 function branchLines({ results, succeeded }: BranchResult<string>): readonly string[] {
   const lines = results.flatMap(({ count, op, records, txn }) => {
     if (txn !== undefined) return branchLines(txn);
-    const shown = records.map(({ encoding = "utf-8", key, value }) =>
-      printable(`  ${key}  ${shownValue({ encoding, value })}`),
+    const shown = records.map(({ encoding = "utf-8", value, ...name }) =>
+      printable(`  ${keyText(name)}  ${shownValue({ encoding, value })}`),
     );
     return [`${op}: ${count} ${count === 1 ? "key" : "keys"}`, ...shown];
   });

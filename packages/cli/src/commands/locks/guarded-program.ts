@@ -1,4 +1,4 @@
-/** A program that may run only while a lock is held. */
+/** A program whose processes end with this one, or with the lock that it holds. */
 import { once } from "node:events";
 import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -58,8 +58,9 @@ export class GuardedProgram {
   #timerAtMs = Number.NEGATIVE_INFINITY;
   #cancelTimer: () => void = () => {};
 
-  constructor(argv: readonly string[], env: Environment) {
-    this.#watched = spawnWatched(argv, env);
+  /** `input` is the descriptor of its standard input. Default: that of this process. */
+  constructor(argv: readonly string[], env: Environment, input: number | "inherit" = "inherit") {
+    this.#watched = spawnWatched(argv, env, [input, "inherit", "inherit"]);
   }
 
   /** Returns false if none of its processes is left. Signal 0 only asks that. */

@@ -1,6 +1,7 @@
 /** `caucus lease`: keys that are deleted when nobody renews their lease. */
 
-import { CaucusError, printable } from "@caucus/base";
+import { isUtf8 } from "node:buffer";
+import { CaucusError } from "@caucus/base";
 import {
   type CliCommand,
   defineCommand,
@@ -12,6 +13,8 @@ import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import type { Client } from "@caucus/client";
 import { defineChange } from "../client/fence.ts";
 import { aborted, untilStopped } from "../client/until-stopped.ts";
+import { printKeyLines } from "../keys/key-lines.ts";
+import type { KeyName } from "../undo/differences.ts";
 import { leaseArgument, mayBeHexadecimal, ttlArgument, withLease } from "./lease-arguments.ts";
 
 const ID = {
@@ -106,7 +109,9 @@ const SHOW = defineCommand({
   name: "lease show",
   otherWords: ["timetolive"],
   summary: "shows how long a lease still lives, and its keys",
-  about: ["Exits with 8 if the lease does not exist."],
+  about: [
+    "Exits with 8 if the lease does not exist. Unless the keys go to a terminal, it exits with 11 at one that a line can't hold; --json prints all.",
+  ],
   positionals: [ID],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [text = ""]) {
@@ -120,12 +125,22 @@ const SHOW = defineCommand({
     if (lease.id !== text) context.stderr.write(`caucus: the id of this lease is ${lease.id}\n`);
     const head = `${lease.remainingMs} of ${lease.ttlMs} ms left, keys: ${lease.keyCount}`;
     const all = await withAllKeys(leases, lease);
-    print(context, flags, all, [head, ...all.keys.map(printable)].join("\n"));
+    print(context, flags, all, head);
+    if (!flags.json) await printKeyLines(context.stdout, namesOf(all));
     return "ok";
   },
 });
 
 type LeaseShown = Awaited<ReturnType<Client["leases"]["show"]>>;
+
+/** One key that is not text puts all of them into base64. */
+function namesOf({ keyEncoding, keys }: LeaseShown): readonly KeyName[] {
+  return keys.map((key) => {
+    const bytes = Buffer.from(key, keyEncoding);
+    const own = isUtf8(bytes) ? "utf-8" : "base64";
+    return { key: bytes.toString(own), keyEncoding: own };
+  });
+}
 
 /** If any page has its keys in base64, all get that encoding. */
 async function withAllKeys(leases: Client["leases"], first: LeaseShown): Promise<LeaseShown> {

@@ -14,3 +14,11 @@ export function leftoverWork(leader: number): readonly JobProcess[] {
   }
   return all.filter((one) => !waiting.has(one));
 }
+
+const NAMED_MAX = 10;
+
+export function processesText(left: readonly JobProcess[]): string {
+  const names = left.slice(0, NAMED_MAX).map(({ name, pid }) => `${pid} (${name})`);
+  const more = left.length > NAMED_MAX ? `, and ${left.length - NAMED_MAX} more` : "";
+  return `${names.join(", ")}${more}`;
+}

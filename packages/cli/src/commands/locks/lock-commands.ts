@@ -28,7 +28,7 @@ import {
 } from "@caucus/client";
 import { aborted, reporter, untilStopped } from "../client/until-stopped.ts";
 import { ENDING_SIGNALS, GuardedProgram, OTHER_SIGNALS } from "./guarded-program.ts";
-import { WAITER_TITLE } from "./leftover-work.ts";
+import { processesText, WAITER_TITLE } from "./leftover-work.ts";
 
 // The locks within which this process runs, as the `caucus lock` commands around it have told it.
 
@@ -244,10 +244,6 @@ async function holdForProgram(
   }
 }
 
-const NAMED_MAX = 10;
-
 function leftoversText(left: readonly JobProcess[]): string {
-  const names = left.slice(0, NAMED_MAX).map(({ name, pid }) => `${pid} (${name})`);
-  const more = left.length > NAMED_MAX ? `, and ${left.length - NAMED_MAX} more` : "";
-  return `the command has ended, but the lock stays held until these processes end: ${names.join(", ")}${more}; start a daemon with setsid`;
+  return `the command has ended, but the lock stays held until these processes end: ${processesText(left)}; start a daemon with setsid`;
 }
