@@ -11,6 +11,7 @@ import {
 } from "@caucus/agent";
 import { MEMORY } from "@caucus/base";
 import { type CallStream, ERRORS, GrpcConnection, TurnPacer } from "@caucus/grpc";
+import { drainOf } from "@caucus/server";
 import { problemOf, sendProblem } from "@caucus/server/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { RelayStream } from "./relay-stream.ts";
@@ -65,6 +66,7 @@ export class RelayServer {
       closed: () => this.#open.delete(connection),
     });
     this.#open.add(connection);
+    drainOf(socket)?.on("drain", () => connection.drain());
     return reply;
   }
 

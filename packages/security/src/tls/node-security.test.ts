@@ -3,15 +3,16 @@ import { once } from "node:events";
 import { connect as connectTcp, createServer, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { type TestContext, test } from "node:test";
-import { type ConnectionOptions, connect, createSecureContext } from "node:tls";
+import { type ConnectionOptions, connect, createSecureContext, type TLSSocket } from "node:tls";
 import { eventually, portOf } from "@caucus/base/testing";
 import { type Issued, issueInChain as issue } from "../../testing/certificate-chains.ts";
 import { certificateFor } from "../../testing/test-certificates.ts";
-import { authorityBundle, DAY_MS, rootCredentials } from "../certificates/authority.ts";
+import { authorityBundle, CLUSTER_SERVER_NAME, DAY_MS, rootCredentials } from "../certificates/authority.ts";
 import { createSecret } from "../secrets/secret.ts";
 import { HANDSHAKES_PER_TURN } from "./handshake-turns.ts";
 import { NodeSecurity, type NodeSecurityOptions } from "./node-security.ts";
 import { HANDSHAKE_MS, HANDSHAKES_MAX, identityOf } from "./tls-acceptor.ts";
+import { PEER_SERVER_NAME } from "./tls-contexts.ts";
 
 const [SECRET, COMPANY] = [createSecret(), createSecret()];
 const clientCa = await authorityBundle([COMPANY]);
@@ -20,11 +21,13 @@ const host = "127.0.0.1";
 /** A server that answers whatever it is sent with the identity of the sender. */
 async function serve(t: TestContext, options: Partial<NodeSecurityOptions> = {}) {
   const security = await NodeSecurity.create({ ring: [SECRET], ...options });
+  const accepted: TLSSocket[] = [];
   const server = createServer((socket) => {
     t.after(() => socket.destroy());
-    security.accept(socket, (secured) =>
-      secured.on("data", () => secured.write(JSON.stringify(identityOf(secured)))),
-    );
+    security.accept(socket, (secured) => {
+      accepted.push(secured);
+      secured.on("data", () => secured.write(JSON.stringify(identityOf(secured))));
+    });
   });
   await once(server.listen(0, host), "listening");
   t.after(() => server.close());
@@ -37,7 +40,7 @@ async function serve(t: TestContext, options: Partial<NodeSecurityOptions> = {})
     };
     return { socket, ask, identity: await ask() };
   };
-  return { security, server, port, call };
+  return { accepted, security, server, port, call };
 }
 
 test("T30: only the secret makes root and members; the CA for clients makes clients", async (t) => {
@@ -230,6 +233,31 @@ test("T32: adding a CA closes no connection, and removing one closes those it vo
   await eventually("the client is cut off", () => client.socket.closed);
   await root.ask();
   assert.equal(security.connectionsUnder(SECRET.keyId), 1);
+});
+
+test("N105: a swap outdates only the connections of clients that were served a derived certificate", async (t) => {
+  const NEXT = createSecret();
+  const own = await certificateFor(COMPANY, "localhost");
+  for (const [options, expected] of [
+    [{}, ["localhost", CLUSTER_SERVER_NAME]],
+    [{ server: own }, [CLUSTER_SERVER_NAME]],
+  ] as const) {
+    const { accepted, call, security } = await serve(t, options);
+    for (const servername of ["localhost", CLUSTER_SERVER_NAME, PEER_SERVER_NAME])
+      await call({ servername, rejectUnauthorized: false });
+    const follow = (): unknown[] => {
+      const outdated: unknown[] = [];
+      for (const socket of accepted)
+        security.whenOutdated(socket, () => outdated.push(socket.servername));
+      return outdated;
+    };
+    const early = follow();
+    await security.update({ ring: [SECRET, NEXT] });
+    assert.deepEqual(early, []);
+    await security.update({ ring: [NEXT, SECRET] });
+    await security.update({ ring: [NEXT] });
+    assert.deepEqual([early, follow()], [expected, expected]);
+  }
 });
 
 test("T32: a handshake that began before a secret was removed does not get in after", async (t) => {

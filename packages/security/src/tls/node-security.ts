@@ -11,7 +11,12 @@ import { pemBlocks, type ServedHosts } from "../certificates/own-certificates.ts
 import type { SecretRing } from "../secrets/secret-ring.ts";
 import { RefusedPeers } from "./refused-peers.ts";
 import type { SecurityMaterial, SecurityMode } from "./security-material.ts";
-import { type HandshakeFailure, type HandshakeOptions, TlsAcceptor } from "./tls-acceptor.ts";
+import {
+  type HandshakeFailure,
+  type HandshakeOptions,
+  servedSecretOf,
+  TlsAcceptor,
+} from "./tls-acceptor.ts";
 import {
   type CertificateSubject,
   createTlsContexts,
@@ -27,6 +32,9 @@ const RENEW_AFTER_MS = 7 * DAY_MS;
 const WARN_BEFORE_MS = 21 * DAY_MS;
 /** Short-lived certificates are usually renewed while a third or half of their lifetime is left. */
 const WARN_BEFORE_SHARE = 1 / 4;
+
+const SWAPPED =
+  "this node uses another secret: clients that were served the old one's certificate must connect again, and need the new CA";
 
 export interface NodeSecurityOptions extends SecurityMaterial {
   /** Default `required`. */
@@ -145,6 +153,23 @@ export class NodeSecurity {
     return () => void this.#listeners.delete(listener);
   }
 
+  /**
+   * Calls `outdated` once this node uses another secret than the one whose certificate the client of
+   * this connection was served, at once if that is so already.
+   */
+  whenOutdated(socket: Duplex, outdated: () => void): void {
+    const keyId = servedSecretOf(socket);
+    if (keyId === undefined) return;
+    const look = (): void => {
+      if (this.ring[0].keyId === keyId) return;
+      forget();
+      outdated();
+    };
+    const forget = this.onChange(look);
+    socket.once("close", forget);
+    look();
+  }
+
   /** Raises the mode to `required`, and closes all plain connections. Nothing lowers it again. */
   require(): void {
     if (this.#mode === "required") return;
@@ -177,6 +202,8 @@ export class NodeSecurity {
         );
       }
       const contexts = await createTlsContexts(material, this.#subject, this.#nowMs());
+      if (material.ring[0].keyId !== this.ring[0].keyId && material.ring[0].kind !== "agent")
+        this.#logger.info(SWAPPED);
       this.#acceptor.use(contexts);
       this.#contexts = contexts;
       if (parts.server !== undefined) for (const flaw of contexts.flaws) this.#logger.warn(flaw);

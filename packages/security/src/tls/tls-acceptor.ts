@@ -6,6 +6,7 @@
 import type { Duplex } from "node:stream";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import { ConnectionRoom } from "@caucus/base";
+import { CLUSTER_SERVER_NAME } from "../certificates/authority.ts";
 import { pemBlocks } from "../certificates/own-certificates.ts";
 import { ClientRules } from "./client-rules.ts";
 import { HandshakeTurns } from "./handshake-turns.ts";
@@ -27,6 +28,13 @@ const identities = new WeakMap<object, TlsIdentity>();
 /** Who has opened this connection to the node, as verified once in its handshake. */
 export function identityOf(socket: object): TlsIdentity {
   return identities.get(socket) ?? NOBODY;
+}
+
+const servedSecrets = new WeakMap<object, number>();
+
+/** The id of the secret whose certificate a client was served. Undefined for the operator's, and between members. */
+export function servedSecretOf(socket: object): number | undefined {
+  return servedSecrets.get(socket);
 }
 
 /** Whether the first bytes of a connection begin a TLS handshake. */
@@ -138,6 +146,8 @@ export class TlsAcceptor {
       socket.on("error", () => socket.destroy());
       const identity = this.#rules.judge(socket, identify(socket, material, peers.has(socket)));
       identities.set(socket, identity);
+      const isDerived = material.server === undefined || socket.servername === CLUSTER_SERVER_NAME;
+      if (isDerived && !peers.has(socket)) servedSecrets.set(socket, material.ring[0].keyId);
       if (identity.kind !== "none") {
         this.#verified.set(socket, material);
         socket.once("close", () => this.#verified.delete(socket));

@@ -1,5 +1,5 @@
 import { type CaucusError, printable, putNewest } from "@caucus/base";
-import { JWT_REFUSALS } from "@caucus/security";
+import { identityOf, JWT_REFUSALS } from "@caucus/security";
 import type { Auditor } from "../audit/auditor.ts";
 import type { Access, Call } from "../limits/call.ts";
 import { drainOf } from "../limits/certificate-drain.ts";
@@ -58,8 +58,9 @@ export class AccessRefusals {
     if (failure !== undefined || error.code === "permission_denied")
       this.#remember(call, error, failure);
     // N105: the client may have a better certificate by now, which only a new connection can show.
-    if (failure !== undefined && call.arrival.bearer === undefined)
-      drainOf(call.arrival.socket)?.begin();
+    const { bearer, socket } = call.arrival;
+    if (failure !== undefined && bearer === undefined && hasShownCertificate(socket))
+      drainOf(socket)?.begin();
     call.isRefused = true;
     this.#auditor?.refused(call, error, failure);
     return error;
@@ -136,4 +137,9 @@ class RefusedClients {
       .filter(({ agoMs }) => agoMs < KEPT_MS)
       .reverse();
   }
+}
+
+function hasShownCertificate(socket: object | undefined): boolean {
+  const identity = socket && identityOf(socket);
+  return identity !== undefined && (identity.kind !== "none" || identity.refusal !== undefined);
 }

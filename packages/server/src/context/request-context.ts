@@ -22,7 +22,7 @@ import { isAgentsOwn, type Route } from "./route.ts";
 export const STOPPING: CaucusError = new CaucusError("unavailable", "the node is stopping");
 export const EXPIRING: CaucusError = new CaucusError(
   "unavailable",
-  "the certificate of this connection expires",
+  "the certificate of this connection expires, or was replaced",
 );
 
 export function isDismissal(error: CaucusError): boolean {
@@ -204,7 +204,7 @@ export class RequestContext implements NodeRequest {
     for (const end of this.#onEnd ?? []) end(error);
   }
 
-  /** H156, N105: ends the request when the node stops, or before the certificate of its connection does. */
+  /** H156, N105: ends the request when the node stops, or its connection is drained for a certificate. */
   endWithConnection(): void {
     const { lasting, stopping } = this.entrance.server;
     if (lasting.has(this)) return;

@@ -33,3 +33,25 @@ test("N105: a connection is drained before its certificate expires, but never at
     assert.deepEqual([seen, socket.destroyed], [expected, true]);
   }
 });
+
+test("N105: after a swap, a crowd gets more time to come back, and a busy connection is not closed", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  let nowMs = 0;
+  t.mock.method(performance, "now", () => nowMs);
+  t.mock.method(Math, "random", () => 0.5);
+  for (const [crowd, ...expected] of [
+    [1, 2_500, 3_500],
+    [30_000, 30_000, 31_000],
+  ] as const) {
+    const [socket, seen] = [new Socket(), [] as number[]];
+    const drain = new CertificateDrain(socket);
+    nowMs = 0;
+    drain.scheduleSoon(crowd, () => nowMs >= 100_000);
+    for (const phase of ["drain", "end"] as const) drain.on(phase, () => seen.push(nowMs));
+    while (!socket.destroyed && nowMs < 200_000) {
+      nowMs += 100;
+      t.mock.timers.tick(100);
+    }
+    assert.deepEqual([seen, nowMs], [expected, 100_000]);
+  }
+});

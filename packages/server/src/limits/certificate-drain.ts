@@ -1,6 +1,7 @@
 /**
  * N105: a client shows its certificate only in a handshake. So its connection is drained shortly before
- * that certificate expires, and the client comes back with the one that it has by then.
+ * that certificate expires, and the client comes back with the one that it has by then. Likewise, only a
+ * handshake shows whether a client trusts the CA of a new secret, so a swap of the secret drains it too.
  */
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -24,12 +25,18 @@ const LOOK_MS_MIN = 100;
 /** Timers don't follow a clock that is set. */
 const LOOK_MS_MAX = 60_000;
 
+/** After a swap, connections are drained at random within this time, or more slowly if they are a crowd. */
+const SPREAD_MS_MIN = 5_000;
+const SPREAD_MS_PER_CONNECTION = 2;
+/** Time for the client to learn of the drain, so that it repeats no wait on the same connection. */
+const END_AFTER_MS = 1_000;
+
 /** `drain`: new calls must go to a new connection. `end`: waits and streams must move there too. */
 type Phase = "drain" | "end";
 
 const drains = new WeakMap<object, CertificateDrain>();
 
-/** Undefined unless the client of this connection has shown a certificate. */
+/** Undefined without TLS. */
 export function drainOf(socket: object | undefined): CertificateDrain | undefined {
   return socket && drains.get(socket);
 }
@@ -58,7 +65,18 @@ export class CertificateDrain {
 
   /** In the last phase, the connection is closed as soon as `mayClose` holds. */
   schedule(expiresAtMs: number, dateMs: () => number, mayClose: () => boolean): void {
-    const dates = datesOf(expiresAtMs, dateMs());
+    this.#follow(datesOf(expiresAtMs, dateMs()), dateMs, mayClose);
+  }
+
+  /** Like `schedule`, within seconds. `crowd` is the number of connections that may be drained with it. */
+  scheduleSoon(crowd: number, mayClose: () => boolean): void {
+    const nowMs = (): number => performance.now();
+    const spreadMs = Math.max(SPREAD_MS_MIN, crowd * SPREAD_MS_PER_CONNECTION);
+    const drain = nowMs() + Math.random() * spreadMs;
+    this.#follow({ drain, end: drain + END_AFTER_MS }, nowMs, mayClose);
+  }
+
+  #follow(dates: Record<Phase, number>, dateMs: () => number, mayClose: () => boolean): void {
     let timer: NodeJS.Timeout;
     const look = (): void => {
       const nowMs = dateMs();

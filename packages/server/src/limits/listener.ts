@@ -5,6 +5,7 @@
 
 import { once } from "node:events";
 import type { AddressInfo, Socket, Server as TcpServer } from "node:net";
+import { TLSSocket } from "node:tls";
 import { type Address, formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import type { AccessControl, TimeSlices } from "@caucus/node";
@@ -62,6 +63,7 @@ export class Listener {
   readonly #parts: ListenerParts;
   readonly #gate = new HandshakeGate();
   readonly #protocols: PortProtocols;
+  #securedCount = 0;
 
   constructor(parts: ListenerParts, protocols: PortProtocols) {
     this.#parts = parts;
@@ -129,20 +131,27 @@ export class Listener {
   }
 
   #serve(newcomer: Newcomer): void {
-    const { access, connections } = this.#parts;
-    const { isHttp2, socket } = newcomer;
+    if (newcomer.socket instanceof TLSSocket) this.#drainInTime(newcomer);
+    this.#protocols.serve(newcomer);
+  }
+
+  #drainInTime({ isHttp2, socket }: Newcomer): void {
+    const { access, connections, security } = this.#parts;
     const identity = identityOf(socket);
+    const drain = new CertificateDrain(socket);
+    // HTTP/2 closes an idle drained connection by itself.
+    const isIdle = (): boolean => !isHttp2 && connections.isQuiet(socket);
+    this.#securedCount++;
+    socket.once("close", () => this.#securedCount--);
+    security?.whenOutdated(socket, () => drain.scheduleSoon(this.#securedCount, isIdle));
     // A member serves root for as long as its connection lasts, so only an agent makes it come back.
     if (identity.kind === "client" || (identity.kind === "root" && access === undefined)) {
       const dateMs = (): number => access?.dateMs() ?? Date.now();
       const cutAtMs = identity.expiresAtMs + (access ? CUT_AFTER_MS.member : CUT_AFTER_MS.agent);
-      // HTTP/2 closes an idle drained connection by itself.
       const mayClose = (): boolean =>
-        (!isHttp2 && connections.isQuiet(socket)) ||
-        (identity.kind === "client" && dateMs() >= cutAtMs);
-      new CertificateDrain(socket).schedule(identity.expiresAtMs, dateMs, mayClose);
-    } else if (identity.kind === "none" && identity.refusal) new CertificateDrain(socket);
-    this.#protocols.serve(newcomer);
+        isIdle() || (identity.kind === "client" && dateMs() >= cutAtMs);
+      drain.schedule(identity.expiresAtMs, dateMs, mayClose);
+    }
   }
 }
 
