@@ -1,5 +1,5 @@
 /** Files and directories that only their owner can read, and that outlast a loss of power. */
-import { fchmodSync, fstatSync } from "node:fs";
+import { fchmodSync, fstatSync, readlinkSync, type Stats, statSync } from "node:fs";
 import { type FileHandle, mkdir, open, realpath, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
@@ -31,20 +31,58 @@ export function saveText(path: string, text: string): Promise<void> {
 }
 
 /**
- * Closes an open file to other users, and returns false if they keep their access. A file that only
- * a group can use stays as it is: somebody has chosen that, and a program may depend on it.
+ * A file that only a group can use counts as private: somebody has chosen that, and a program may
+ * depend on it. Windows has access lists instead of modes.
  */
-export function makePrivate(descriptor: number): boolean {
-  const isPrivate = (): boolean => (fstatSync(descriptor).mode & 0o006) === 0;
-  // Windows has access lists instead of modes.
-  if (process.platform === "win32" || isPrivate()) return true;
+function hasPrivateMode({ mode }: Stats): boolean {
+  return process.platform === "win32" || (mode & 0o006) === 0;
+}
+
+/** Takes other users' rights from the mode of an open file, if it gives them any and that can be done. */
+export function makePrivate(descriptor: number): void {
+  if (hasPrivateMode(fstatSync(descriptor))) return;
   try {
     fchmodSync(descriptor, FILE_MODE);
   } catch {
-    return false;
+    // Callers ask `isPrivate`, since a file system without modes may also accept the call and change nothing.
   }
-  // A file system without modes may accept the call, and change nothing.
-  return isPrivate();
+}
+
+/** Whether it is certain that other users can't reach an open file, by its mode or by a folder above it. */
+export function isPrivate(descriptor: number): boolean {
+  const file = fstatSync(descriptor);
+  if (hasPrivateMode(file) || file.nlink === 0) return true;
+  // Nothing tells where the file's other names are.
+  if (file.nlink > 1) return false;
+  const path = pathOf(descriptor, file);
+  if (path === undefined) return false;
+  for (let folder = dirname(path); ; folder = dirname(folder)) {
+    // A folder of another file system may be a mount that only this process sees.
+    const found = visibleStats(folder);
+    if (found?.dev === file.dev && (found.mode & 0o001) === 0) return true;
+    if (folder === dirname(folder)) return false;
+  }
+}
+
+/** Undefined without /proc, or if the path leads elsewhere, as it may under another root. */
+function pathOf(descriptor: number, file: Stats): string | undefined {
+  let path: string | undefined;
+  try {
+    path = readlinkSync(`/proc/self/fd/${descriptor}`);
+    const { dev, ino } = statSync(path);
+    return dev === file.dev && ino === file.ino ? path : undefined;
+  } catch (thrown) {
+    // The shell that opened the file may belong to another user, whose folder is closed to this one too.
+    return (thrown as NodeJS.ErrnoException).code === "EACCES" ? path : undefined;
+  }
+}
+
+function visibleStats(path: string): Stats | undefined {
+  try {
+    return statSync(path);
+  } catch {
+    return undefined;
+  }
 }
 
 /** The file is read-only, or its file system can't sync, or the way to it is hidden or gone. */

@@ -85,7 +85,7 @@ export {
 } from "./options/read-environment.ts";
 export { FURTHER_KEYS, IMPLIED_KEYS, REFUSED_KEYS } from "./options/toml-keys.ts";
 export { bytesOf, jsonText, keysText, print, printLines, shownValue } from "./output/print.ts";
-export { type WriteOutput, withPrivateOutput } from "./output/private-output.ts";
+export { type WriteOutput, withPrivateOutput, withReportOutput } from "./output/private-output.ts";
 export { createProgressBar, type ProgressBar, withProgress } from "./output/progress-bar.ts";
 export { tableText } from "./output/table-text.ts";
 export { guardedErrors, guardedOutput } from "./output/terminal-text.ts";

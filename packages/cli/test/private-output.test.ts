@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 import { needs } from "@caucus/base/testing";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
+import { withClient } from "../testing/served-client.ts";
 
 const CAUCUS = `"${process.execPath}" "${CAUCUS_BIN}"`;
 const TRACE = "strace -f --seccomp-bpf -qq -y -e trace=fsync,fdatasync -A -o syncs";
@@ -77,8 +78,87 @@ test("a file that only a group may read stays so, as when a secret is added to i
 test("nothing is printed to a file that can't be made private", needs("strace"), async (t) => {
   const refusing = "strace -f -qq -o /dev/null -e trace=fchmod -e inject=fchmod:error=EPERM";
   const script = `${refusing} ${CAUCUS} secret create 2>&1 > secret || echo "exit $?"; cat secret`;
-  assert.match(await shell(scratchFolder(t), script), /every user .*umask 077.*\nexit 2\n$/);
+  assert.match(await shell(scratchFolder(t), script), /other users .*umask 077.*\nexit 2\n$/);
 });
+
+test("a secret is not added to a file that all can read, whose mode stays", async (t) => {
+  const folder = scratchFolder(t);
+  const script = `echo old > log; ${CAUCUS} secret create 2>&1 >> log || echo "exit $?"; cat log`;
+  const printed = await shell(folder, script);
+  assert.match(printed, /other users .*umask 077.*\nexit 2\nold\n$/);
+  // That would empty the file, and leave it as open as it is.
+  assert.doesNotMatch(printed, /cat >/);
+  assert.equal(modeOf(folder, "log"), "644");
+});
+
+test(
+  "a file that a folder closes takes a secret, and keeps its mode",
+  needs("/proc"),
+  async (t) => {
+    const folder = scratchFolder(t);
+    await shell(folder, "mkdir -m 700 own; mkdir own/in; echo > own/in/a; ln -s own/in/a link");
+    await shell(folder, `${CAUCUS} secret create >> own/in/a; ${CAUCUS} secret create >> link`);
+    await shell(folder, `echo > gone; exec 3>> gone; rm gone; ${CAUCUS} secret create >&3`);
+    assert.equal(modeOf(folder, "own/in/a"), "644");
+    assert.match(readFileSync(join(folder, "link"), "utf8"), /^\n\S+\n\S+\n$/);
+
+    await shell(folder, "echo > open; ln -s ../open own/link; ln own/in/a second-name");
+    for (const file of ["own/link", "own/in/a"])
+      await assert.rejects(shell(folder, `${CAUCUS} secret create >> ${file}`), { code: 2 }, file);
+  },
+);
+
+const AS_ROOT = process.getuid?.() === 0 ? needs("/proc") : { skip: "needs root" };
+
+test("another user's file keeps its mode, and is refused only if all can reach it", AS_ROOT, (t) =>
+  withClient(async (client, CAUCUS_ENDPOINT) => {
+    const folder = scratchFolder(t);
+    const run = (script: string) => shell(folder, script, { CAUCUS_ENDPOINT });
+    // The checkout may be closed to that user, so it changes only once the command is loaded.
+    const asNobody = `"${process.execPath}" --input-type=module -e '
+      const [, url, ...argv] = process.argv;
+      const { runCaucus } = await import(new URL("../src/run-caucus.js", url));
+      const { COMMANDS, loadAll } = await import(new URL("../src/commands.js", url));
+      const { writeSync } = await import("node:fs");
+      await loadAll(COMMANDS);
+      process.setuid(65534);
+      const stdout = { file: 1, write: (text, done) => (writeSync(1, text), done?.()) };
+      const context = { stdout, stderr: process.stderr, environment: process.env };
+      process.exit(await runCaucus(argv, COMMANDS, context));' ${import.meta.url}`;
+    await client.write("password", "hidden");
+    await run(`mkdir -m 700 own; ${asNobody} export > own/keys`);
+    assert.match(readFileSync(join(folder, "own/keys"), "utf8"), /hidden/);
+    await assert.rejects(run(`${asNobody} export > keys`), { code: 2 });
+    await assert.rejects(run(`touch b; chown 65534 b; ${CAUCUS} export > b`), { code: 2 });
+    assert.deepEqual([modeOf(folder, "own/keys"), modeOf(folder, "b")], ["644", "644"]);
+  }),
+);
+
+test("a revert adds its steps to a shared log, without the values", needs("/proc"), (t) =>
+  withClient(async (client, CAUCUS_ENDPOINT) => {
+    const folder = scratchFolder(t);
+    const { revision } = await client.write("config/password", "hidden-old");
+    for (const [prepare, more, isShared] of [
+      ["echo start > log; chmod 664 log", "", true],
+      ["echo start > log; chmod 664 log", "--json", true],
+      // A log is empty after its rotation.
+      [": > log; chmod 664 log", "", true],
+      ["echo start > log; chmod 660 log", "", false],
+    ] as const) {
+      await client.write("config/password", "hidden-new");
+      const revert = `${CAUCUS} kv revert config/ --to ${revision} --yes ${more}`;
+      const err = await shell(folder, `${prepare}; ${revert} 2>&1 >> log`, { CAUCUS_ENDPOINT });
+      const log = readFileSync(join(folder, "log"), "utf8");
+      assert.equal(modeOf(folder, "log"), prepare.slice(-7, -4));
+      assert.match(log, /config\/password/);
+      assert.deepEqual(
+        [/hidden/.test(log), /values are left out/.test(err)],
+        [!isShared, isShared],
+      );
+      assert.equal((await client.get("config/password"))?.value, "hidden-old");
+    }
+  }),
+);
 
 test("output that a file takes only in part fails the command", async (t) => {
   // The limit is one block, and the text is a single write.

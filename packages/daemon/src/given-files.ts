@@ -2,7 +2,7 @@
 import { open, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { CaucusError, type Logger, shellWord } from "@caucus/base";
-import { makeDurable, makePrivate } from "@caucus/base/private-files";
+import { isPrivate, makeDurable, makePrivate } from "@caucus/base/private-files";
 import { type Environment, secretSourceOf } from "@caucus/cli-base";
 import { givenOfType, type NodeFlags } from "./options/node-schema.ts";
 
@@ -47,7 +47,8 @@ async function keep(path: string, holdsSecret: boolean, logger: Logger): Promise
   const file = await open(path).catch(() => undefined);
   if (file === undefined) return;
   try {
-    if (holdsSecret && !makePrivate(file.fd)) await reportOpen(path, logger);
+    if (holdsSecret) makePrivate(file.fd);
+    if (holdsSecret && !isPrivate(file.fd)) await reportOpen(path, logger);
     await makeDurable(path, () => file.sync());
   } finally {
     await file.close();

@@ -12,7 +12,7 @@ import {
   type FlagsOf,
   keysText,
   printLines,
-  withPrivateOutput,
+  withReportOutput,
 } from "@caucus/cli-base";
 import { CLIENT_SCHEMA, clientOf } from "@caucus/cli-base/client";
 import { chunksOf, firstLine, interruptible } from "@caucus/cli-base/process";
@@ -33,13 +33,15 @@ import {
   KubernetesWrites,
 } from "./kubernetes-guard.ts";
 import { planDirectory, planPath, type RevertPlan } from "./revert-plan.ts";
-import { rootOfStep, type Step, stepText, valueOfStep } from "./revert-steps.ts";
+import { rootOfStep, type Step, stepText, valueOfStep, withoutValues } from "./revert-steps.ts";
 
 /** More lines would push the question's context off the screen. */
 const SHOWN_WRITES_MAX = 40;
 
 interface Run extends Planning {
   readonly flags: RevertFlags;
+  /** Whether other users may be able to read the output. */
+  readonly isOpen: boolean;
 }
 
 const REVERT_SCHEMA = {
@@ -119,9 +121,10 @@ export const REVERT: CliCommand = defineCommand({
     checkFlags(flags, prefixes);
     const selections = selectionsOf(prefixes, flags.exact);
     const connected = await connect(flags);
-    // The steps show old and new values.
-    return withPrivateOutput(context.stdout, () =>
-      interruptible((signal) => revert({ flags, context, selections, signal, ...connected })),
+    return withReportOutput(context.stdout, (isOpen) =>
+      interruptible((signal) =>
+        revert({ flags, context, isOpen, selections, signal, ...connected }),
+      ),
     );
   },
 });
@@ -212,7 +215,7 @@ async function revert(run: Run): Promise<ExitName> {
 
 /** Returns how many permanent keys the plan leaves. */
 async function show(
-  { context: { stderr, stdout }, flags, signal }: Run,
+  { context: { stderr, stdout }, flags, isOpen, signal }: Run,
   plan: RevertPlan,
   writes: number,
 ): Promise<number> {
@@ -224,8 +227,10 @@ async function show(
     signal.throwIfAborted();
     if (step.wasPermanent) unrestored++;
     if (step.action === "leave" || count++ < shownMax)
-      await printLines(stdout, flags, [step], stepText);
+      await printLines(stdout, flags, [isOpen ? withoutValues(step) : step], stepText);
   }
+  if (isOpen && count > 0)
+    stderr.write("the values are left out, because other users may be able to read the output\n");
   if (writes - done > shownMax)
     stderr.write(`… and ${writes - done - shownMax} more, which --dry-run lists\n`);
   const sums = Object.entries(counts).map(([action, count]) => `${action} ${count}`);

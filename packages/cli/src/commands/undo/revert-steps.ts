@@ -87,6 +87,12 @@ export function valueOfStep({ put }: Step): Buffer | undefined {
   return put && Buffer.from(put.value, put.encoding);
 }
 
+/** The detail of a key that is left gives a reason, and no value. */
+export function withoutValues(step: Step): Step {
+  const detail = step.action === "leave" ? step.detail : "(values not shown)";
+  return { ...step, detail, put: undefined };
+}
+
 export function stepText(step: Step): string {
   return `${step.action.padEnd(9)}  ${keyText(step)}  ${step.detail}`;
 }
