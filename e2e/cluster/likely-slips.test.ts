@@ -35,7 +35,6 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
     "auth can read app/* --prefix",
     "export --prefix app/*",
     "kv list app/*",
-    "kv list app/*/config",
     "kv usage app/*",
     "kv changes app/*",
     "kv diff app/* --since 1",
@@ -47,6 +46,7 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
     const { code, err } = await run(line);
     assert.match(`${code} ${err}`, /^2 .* no wildcards; did you mean "app\/"\? \(--literal/, line);
   }
+  assert.match((await run("service list --prefix web-*-eu")).err, /filter .* caucus service list /);
   for (const line of lines) assert.equal((await run(`${line} --literal`)).code, 0, line);
   for (const prefix of ["app/*", "ap/"]) {
     const { code, err } = await run(`kv revert ${prefix} --to 1 --plan-dir ${scratchFolder(t)}`);

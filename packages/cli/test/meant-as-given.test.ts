@@ -9,9 +9,11 @@ import { buffer } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { CaucusError } from "@caucus/base";
 import { needs } from "@caucus/base/testing";
 import { newClusterText, parseValue, withSubcommands } from "@caucus/cli-base";
 import { asConsulArchive } from "@caucus/node";
+import { checkPrefix } from "../src/commands/client/literal.ts";
 import { COMMANDS, loadAll } from "../src/commands.ts";
 import { CAUCUS_BIN } from "../testing/caucus-process.ts";
 import { type RunOptions, runCommand } from "../testing/run-command.ts";
@@ -64,6 +66,33 @@ test("a value that is missing or looks like an option replaces nothing", () =>
     }
     assert.match(await run("backup file\r"), /^2 .*line ends of Windows/);
   }));
+
+test("the refusal of a * proposes no prefix that covers more than the pattern", () =>
+  withClient(async (client, endpoint) => {
+    const run = shellAt(endpoint);
+    await client.write("tenants/a/data", "1");
+    for (const [prefix, list] of [
+      ["tenants/*/cache/", "tenants/"],
+      ["tenants/*/cache/*", "tenants/"],
+      ["certs/*.example.com/", "certs/"],
+      ["*/cache/", "''"],
+      ["$a/*/b", "'$a/'"],
+    ]) {
+      const said = await run(`kv delete --prefix ${prefix}`);
+      assert.doesNotMatch(said, /did you mean|leave it out/);
+      assert.ok(
+        said.startsWith("2 ") && said.includes(`caucus kv list --keys-only -- ${list} `),
+        said,
+      );
+    }
+    for (const prefix of ["tenants/*", "tenants/**"])
+      assert.match(await run(`kv delete --prefix ${prefix}`), /^2 .*did you mean "tenants\/"/);
+  }));
+
+test("a * is not refused to a user who can't see whether keys begin with it", async () => {
+  const list = () => Promise.reject(new CaucusError("permission_denied", "only write"));
+  await checkPrefix({ list }, "certs/*.example.com/", { literal: false });
+});
 
 test("a shell's loop and its bytes that are not UTF-8 are noticed", needs("/proc"), (t) =>
   withClient(async (client, endpoint) => {

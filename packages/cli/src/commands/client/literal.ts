@@ -1,5 +1,5 @@
 /** Arguments that are valid, but that other tools, and so most users, mean differently. */
-import { CaucusError, printable } from "@caucus/base";
+import { CaucusError, printable, shellWord } from "@caucus/base";
 import { ExitError, type FlagOption } from "@caucus/cli-base";
 import type { Client, ListOptions } from "@caucus/client";
 
@@ -14,11 +14,22 @@ interface LiteralFlags {
   readonly literal: boolean;
 }
 
-/** Call this once it is known that nothing begins with `prefix`. Throws if that has a `*`. */
-export function refuseWildcard(prefix: string, { literal }: LiteralFlags): void {
+/**
+ * Call this once it is known that nothing begins with `prefix`. Throws if that has a `*`. `lister` is a
+ * command that takes a prefix as its last word, and only reads.
+ */
+export function refuseWildcard(
+  prefix: string,
+  { literal }: LiteralFlags,
+  lister = "caucus kv list --keys-only --",
+): void {
   if (literal || !prefix.includes("*")) return;
-  const meant = prefix.slice(0, prefix.indexOf("*"));
-  const remedy = meant === "" ? "leave it out" : `did you mean ${JSON.stringify(meant)}?`;
+  const head = prefix.slice(0, prefix.indexOf("*"));
+  const shorter = head === "" ? "leave it out" : `did you mean ${JSON.stringify(head)}?`;
+  // If anything follows the *, what precedes it covers more than was asked for.
+  const remedy = /^\*+$/.test(prefix.slice(head.length))
+    ? shorter
+    : `to find the names that match, filter what ${lister} ${shellWord(head)} prints`;
   throw new ExitError(
     "usage",
     printable(
@@ -39,8 +50,9 @@ export async function checkPrefix(
     const { entries } = await client.list(prefix, { ...options, limit: 1, keysOnly: true });
     if (entries.length > 0) return;
   } catch (thrown) {
-    // A user may be allowed to change what it can't read.
-    if (CaucusError.from(thrown).code !== "permission_denied") throw thrown;
+    // A user may be allowed to change what it can't read, and then nothing shows that it is wrong.
+    if (CaucusError.from(thrown).code === "permission_denied") return;
+    throw thrown;
   }
   refuseWildcard(prefix, flags);
 }

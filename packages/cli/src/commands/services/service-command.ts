@@ -39,7 +39,8 @@ const LIST = defineCommand({
   },
   async run(flags, context) {
     const services = await clientOf(flags).services.list({ prefix: flags.prefix });
-    if (services.length === 0) refuseWildcard(flags.prefix ?? "", flags);
+    if (services.length === 0)
+      refuseWildcard(flags.prefix ?? "", flags, "caucus service list --prefix");
     const rows = services.map((each) => [
       each.name,
       ...COUNTS.map((status) => `${each[status]}`),
