@@ -169,3 +169,32 @@ test("json() refuses a number that it would change, also in a list or a watch", 
       assert.equal((await client.json().get("k"))?.value, value);
     }
   }));
+
+test("json() takes a number that it would change if the schema drops it unread", () =>
+  withClient(async (client) => {
+    type Stored = { port: number; run: { started: number } };
+    const keysWith = <Out>(pick: (stored: Stored) => Out) =>
+      client.json({ "~standard": { validate: (json) => ({ value: pick(json as Stored) }) } });
+    const { revision } = await client.write(
+      "k",
+      '{"port":81,"run":{"started":1767225600123456789}}',
+    );
+    const ports = keysWith(({ port }) => ({ port }));
+    assert.deepEqual((await ports.get("k"))?.value, { port: 81 });
+    assert.deepEqual((await ports.list("k")).entries[0]?.value, { port: 81 });
+    for await (const change of ports.watch("k", { from: revision })) {
+      assert.match(JSON.stringify(change), /"value":\{"port":81\}/);
+      break;
+    }
+    const picks: ((stored: Stored) => unknown)[] = [
+      (stored) => stored,
+      ({ run }) => new Map([["run", [run]]]),
+      ({ run }) => `${run.started}`,
+      ({ run }) => void Promise.try(() => run.started).catch(() => {}),
+    ];
+    for (const pick of picks)
+      await assert.rejects(keysWith(pick).get("k"), {
+        code: "invalid_value",
+        message: /"k".*the number 1767225600123456789, which would be rounded/,
+      });
+  }));

@@ -2,7 +2,7 @@
 import { CaucusError, encodeUtf8, utf8At } from "@caucus/base";
 import { parseJson } from "../answers/json.ts";
 import { withOutcome } from "../requests/failures.ts";
-import { losslessJson, roundedNumberIn } from "../requests/lossless.ts";
+import { hasRoundedNumber, losslessJson, withoutRounding } from "../requests/lossless.ts";
 
 /** The largest value that a cluster accepts. */
 export const VALUE_BYTES_MAX: number = 1_536 * 1_024;
@@ -65,14 +65,18 @@ export function jsonFormat<In, Out>(schema?: StandardSchema<In, Out>): ValueForm
     throw new CaucusError("invalid_argument", "schema must follow https://standardschema.dev");
   }
   async function decode({ encoding, value }: EncodedValue, what: string): Promise<Out> {
-    const json = isBase64(encoding, what) ? undefined : parseJson(value.replace(/^\uFEFF/, ""));
+    const text = value.replace(/^\uFEFF/, "");
+    const json = isBase64(encoding, what) ? undefined : parseJson(text);
     if (json === undefined) throw invalid(what, "is not JSON");
-    const rounded = roundedNumberIn(value)?.slice(0, 100);
-    if (rounded !== undefined)
-      throw invalid(
+    if (!hasRoundedNumber(text)) return validated(json, what);
+    const refusal = (number: string): CaucusError =>
+      invalid(
         what,
-        `has the number ${rounded}, which would be rounded; read the value as text, or store the number as a string`,
+        `has the number ${number.slice(0, 100)}, which would be rounded; read the value as text, leave the field out of the schema, or store the number as a string`,
       );
+    return withoutRounding(text, (parsed) => validated(parsed, what), refusal);
+  }
+  async function validated(json: unknown, what: string): Promise<Out> {
     if (schema === undefined) return json as Out;
     const result = await schema["~standard"].validate(json);
     if (result.issues === undefined) return result.value;

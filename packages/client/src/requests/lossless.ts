@@ -41,17 +41,61 @@ export function losslessJson(
 /** In valid JSON, these are its strings and its numbers. */
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/gi;
 
-/** The first number in valid JSON that is beyond all doubles, or an integer that would be written back as another. */
-export function roundedNumberIn(json: string): string | undefined {
-  if (!/\d{16}|\de\+?\d{3}/i.test(json)) return undefined;
+/** Whether a token is a number beyond all doubles, or an integer that would be written back as another. */
+function isRounded(token: string): boolean {
+  if (token.startsWith('"')) return false;
   const digitsOf = (number: string): string => number.replace(/e.*|\D/g, "").replace(/0+$/, "");
-  for (const [token] of json.matchAll(TOKENS)) {
-    if (token.startsWith('"')) continue;
-    const read = Number(token);
-    if (!Number.isFinite(read)) return token;
-    if (/^-?\d{16,}$/.test(token) && digitsOf(token) !== digitsOf(String(read))) return token;
+  const read = Number(token);
+  if (!Number.isFinite(read)) return true;
+  return /^-?\d{16,}$/.test(token) && digitsOf(token) !== digitsOf(String(read));
+}
+
+export function hasRoundedNumber(json: string): boolean {
+  if (!/\d{16}|\de\+?\d{3}/i.test(json)) return false;
+  for (const [token] of json.matchAll(TOKENS)) if (isRounded(token)) return true;
+  return false;
+}
+
+/**
+ * Parses valid JSON, and returns what `use` makes of it. Throws the `refusal` of a number that would be
+ * rounded if `use` reads that or passes it on, and not if it leaves it aside.
+ */
+export async function withoutRounding<Result>(
+  json: string,
+  use: (parsed: unknown) => Promise<Result>,
+  refusal: (number: string) => CaucusError,
+): Promise<Result> {
+  // Such a number is parsed as a text that no stored one begins with.
+  const mark = `${Math.random()}:`;
+  const marked = json.replace(TOKENS, (token) => (isRounded(token) ? `"${mark}${token}"` : token));
+  const parsed: unknown[] = [JSON.parse(marked)];
+  let refused: CaucusError | undefined;
+  for (const [holder, name, value] of fieldsWithin(parsed)) {
+    if (typeof value !== "string" || !value.startsWith(mark)) continue;
+    Object.defineProperty(holder, name, {
+      get(): never {
+        refused ??= refusal(value.slice(mark.length));
+        throw refused;
+      },
+    });
   }
-  return undefined;
+  const result = await use(parsed[0]).catch((thrown: unknown) => Promise.reject(refused ?? thrown));
+  // A schema may have caught the error.
+  if (refused !== undefined) throw refused;
+  for (const _ of fieldsWithin([result]));
+  return result;
+}
+
+/** Reads every field, at any depth, also within a Map or Set. */
+function* fieldsWithin(root: object): Generator<readonly [object, string, unknown]> {
+  const holders = new Set([root]);
+  for (const holder of holders) {
+    const isCollection = holder instanceof Map || holder instanceof Set;
+    for (const [name, value] of Object.entries(isCollection ? [...holder] : holder)) {
+      yield [holder, name, value];
+      if (typeof value === "object" && value !== null) holders.add(value);
+    }
+  }
 }
 
 /** @throws CaucusError `invalid_argument` unless these fields of a request arrive as they are */
