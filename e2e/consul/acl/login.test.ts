@@ -153,3 +153,32 @@ test("H188: keys come from the URL of the method alone, within limits on their s
     server.close().closeAllConnections();
   }
 });
+
+test("a token has the Name that it is given, or that the format of its method makes", async () => {
+  await using secured = await startSecured();
+  const [api, own] = [secured.as(secured.root), issuer("1")];
+  const named = await api.ok<Token>("PUT acl/token", { Name: "deploy" });
+  const path = `acl/token/${named.AccessorID}`;
+  await api.ok(`PUT ${path}`, { ...(await api.ok<Token>(path)), Description: "changed" });
+  assert.equal((await api.ok<Token>(path))["Name"], "deploy");
+  assert.equal((await api.ok<Token>(`PUT ${path}/clone`, { Name: "x" }))["Name"], undefined);
+
+  const Config = { ...CLAIMS, JWTValidationPubKeys: [own.pem] };
+  const method = (...variables: string[]) => {
+    const TokenNameFormat = variables.map((name) => `$\{${name}}`).join("-");
+    return { Name: "jobs", Type: "jwt", Config, TokenNameFormat };
+  };
+  await api.refuses(400, /TokenNameFormat/, "PUT acl/auth-method", method("value.other"));
+  await api.ok(
+    "PUT acl/auth-method",
+    method("auth_method_type", "auth_method_name", "value.service"),
+  );
+  await api.ok("PUT acl/binding-rule", {
+    AuthMethod: "jobs",
+    BindType: "service",
+    BindName: "web",
+  });
+  const body = { AuthMethod: "jobs", BearerToken: own.jwt({ service: "Web" }) };
+  const token = await secured.as().ok<Token>("POST acl/login", body);
+  assert.match(`${token["Name"]}`, /^jwt-jobs-Web-\d+$/);
+});

@@ -39,3 +39,12 @@ test("an import leaves behind every token and login that would lack a refused po
     ["method/d", "rule/d1", "rule/d2", "bootstrap/done"],
   );
 });
+
+test("an import keeps the Name of a token, and the format of such names", async () => {
+  const copy = new AclCopy("dc1", 0);
+  const Config = { JWKSURL: "http://127.0.0.1/" };
+  const method = { Name: "jobs", Type: "jwt", Config, TokenNameFormat: "job" };
+  assert.deepEqual(await copy.add("method", method), []);
+  assert.deepEqual(await copy.add("token", { Name: "job-1", AuthMethod: "jobs" }), []);
+  assert.match(`${copy.records.map(({ document }) => document)}`, /:"job".*"Name":"job-1"/);
+});

@@ -56,7 +56,7 @@ const FILTERS: Readonly<Record<string, (record: AclRecord, wanted: string) => bo
 };
 /** The body of a clone has the form of a token, but only its description counts. */
 const NOT_CLONED =
-  "AccessorID SecretID Policies Roles ServiceIdentities NodeIdentities TemplatedPolicies Local AuthMethod ExpirationTTL ExpirationTime CreateTime Rules Legacy";
+  "Name AccessorID SecretID Policies Roles ServiceIdentities NodeIdentities TemplatedPolicies Local AuthMethod ExpirationTTL ExpirationTime CreateTime Rules Legacy";
 const OF_READERS: ConsulRoute = { ...PLAIN, handlerRequires: "auth:manage" };
 const READ: ConsulRoute = {
   ...OF_READERS,
@@ -119,7 +119,7 @@ function cloneOf(store: AclStore, token: AclRecord, fields: Fields): Draft | Pro
   fields.passOver(NOT_CLONED);
   finishBody(fields);
   const { AccessorID: _, SecretID: __, ...shown } = store.show(TOKENS, token);
-  const body = { ...shown, Description: description || shown["Description"] };
+  const body = { ...shown, Name: "", Description: description || shown["Description"] };
   return TOKENS.read(new Fields("the token", body), store, undefined);
 }
 

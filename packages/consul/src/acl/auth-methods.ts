@@ -4,12 +4,13 @@ import { invalid, quote } from "@caucus/server/http";
 import { durationMs } from "../calls/duration.ts";
 import { compileFilter, type Shape } from "../filter/compile-filter.ts";
 import { Fields } from "../writes/fields.ts";
-import { type AclKind, documentOf, idIn, idOf, variableIn } from "./acl-kind.ts";
+import { type AclDocument, type AclKind, documentOf, idIn, idOf, variableIn } from "./acl-kind.ts";
 import { rulesOfTemplate } from "./identities.ts";
 import { ROLE_NAME } from "./tokens.ts";
 
 /** What a selector looks at: the claims, by the names to which the method maps them. */
 export const CLAIMS_SHAPE: Shape = { value: { "*": "" }, list: { "*": [""] } };
+const VARIABLE = /\$\{([^}]*)\}/g;
 const BIND_TYPES: readonly string[] = ["service", "node", "role", "policy", "templated-policy"];
 const ALGORITHMS: readonly string[] =
   "RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA".split(" ");
@@ -46,7 +47,14 @@ export const METHODS: AclKind = {
       fields.take("MaxTokenTTL"),
       fields.text("TokenLocality"),
     ];
-    jwtMethodOf(Config);
+    const { values } = jwtMethodOf(Config);
+    const TokenNameFormat = fields.text("TokenNameFormat").trim();
+    const variables = nameVariables(Name, new Map(values.map(([, known]) => [known, ""])));
+    for (const [, inner = ""] of scene.isImport ? [] : TokenNameFormat.matchAll(VARIABLE))
+      if (!variables.has(inner.trim()))
+        throw invalid(
+          `a variable of TokenNameFormat must be auth_method_type, auth_method_name or value.NAME, with a NAME of ClaimMappings, not ${quote(inner)}`,
+        );
     if (!["", "local", "global"].includes(TokenLocality))
       throw invalid(`TokenLocality must be local or global, not ${quote(TokenLocality)}`);
     const ttlMs = durationMs("MaxTokenTTL", ttl ?? 0);
@@ -57,11 +65,34 @@ export const METHODS: AclKind = {
       Description: fields.text("Description") || undefined,
       MaxTokenTTL: ttlMs === 0 ? undefined : typeof ttl === "string" ? ttl : `${ttlMs}ms`,
       TokenLocality: TokenLocality || undefined,
+      TokenNameFormat: TokenNameFormat || undefined,
       Config,
     };
     return { id: Name, document };
   },
 };
+
+function nameVariables(method: string, values: ReadonlyMap<string, string>): Map<string, string> {
+  return new Map([
+    ["auth_method_type", "jwt"],
+    ["auth_method_name", method],
+    ...Array.from(values, ([known, value]) => [`value.${known}`, value] as const),
+  ]);
+}
+
+/** The name of a token that a login makes; empty if the method has no format. As in Consul, a random number ends it. */
+export function tokenNameOf(
+  { Name, TokenNameFormat }: AclDocument,
+  values: ReadonlyMap<string, string>,
+): string {
+  if (typeof TokenNameFormat !== "string") return "";
+  const variables = nameVariables(`${Name}`, values);
+  const name = TokenNameFormat.replace(
+    VARIABLE,
+    (whole, inner: string) => variables.get(inner.trim()) ?? whole,
+  );
+  return `${name}-${crypto.getRandomValues(new BigUint64Array(1))[0]}`;
+}
 
 /** @throws CaucusError `invalid_argument` */
 export function jwtMethodOf(config: unknown): JwtMethod {
@@ -162,7 +193,7 @@ export function boundBy(
 ): string {
   const isTemplated = BindType === "templated-policy";
   const name = (isTemplated ? (BindVars?.Name ?? "") : BindName).replace(
-    /\$\{([^}]*)\}/g,
+    VARIABLE,
     (_, inner: string) => {
       const value = values.get(/^\s*value\.(\S+)\s*$/.exec(inner)?.[1] ?? "");
       if (value !== undefined) return value.toLowerCase();

@@ -16,6 +16,7 @@ import {
   CLAIMS_SHAPE,
   type JwtMethod,
   jwtMethodOf,
+  tokenNameOf,
 } from "./auth-methods.ts";
 import type { KeySets } from "./key-sets.ts";
 import { HIDDEN, TOKENS } from "./tokens.ts";
@@ -105,6 +106,7 @@ async function login(call: ConsulCall, context: ConsulContext, keySets: KeySets)
     const Description = `token created via login${meta.length === 0 ? "" : `: ${JSON.stringify(Object.fromEntries(meta))}`}`;
     const given = {
       ...body,
+      Name: tokenNameOf(documentOf(record), variablesOf(method, claims)),
       Description,
       Local: TokenLocality !== "global",
       ExpirationTTL: MaxTokenTTL,
@@ -116,6 +118,16 @@ async function login(call: ConsulCall, context: ConsulContext, keySets: KeySets)
   });
   audit(call, context, { id: Object(token).AccessorID, auth_method: name });
   return token;
+}
+
+/** A claim that the JWT lacks is empty. */
+function variablesOf({ values }: JwtMethod, claims: Claims): ReadonlyMap<string, string> {
+  const variables = new Map(values.map(([, known]) => [known, ""]));
+  for (const [claim, known] of values) {
+    const found = claimAt(claims, claim);
+    if (found !== undefined) variables.set(known, textOf(known, found));
+  }
+  return variables;
 }
 
 async function bindingsOf(
@@ -140,7 +152,7 @@ async function bindingsOf(
       .filter((each) => each !== ""),
   ]);
   const selected = { value: Object.fromEntries(value), list: Object.fromEntries(list) };
-  const variables = new Map([...method.values.map(([, known]) => [known, ""] as const), ...value]);
+  const variables = variablesOf(method, claims);
   const bindings: Binding[] = [];
   for await (const page of store.pages("rule")) {
     for (const record of page.filter(({ parent }) => parent === name)) {

@@ -76,7 +76,8 @@ export const TOKENS: AclKind = {
     fields.refuse("Rules", "legacy tokens are not supported; give the token a policy");
     const { document: held, links, rules } = holdingsIn(fields, scene, true);
     const fixed = before === undefined ? newToken(fields, scene) : keptToken(fields, before);
-    const document = { Description: fields.text("Description"), ...held, ...fixed.document };
+    const [Name, Description] = [fields.text("Name") || undefined, fields.text("Description")];
+    const document = { Name, Description, ...held, ...fixed.document };
     fields.passOver("CreateTime Legacy");
     return { ...fixed, links, rules, document };
   },

@@ -36,7 +36,9 @@ export async function readAcls(
         .slice(at, at + READS_AT_ONCE)
         .map((id) => readOne(reader, `acl/${path}/${encodeURIComponent(id)}`));
       for (const shown of (await Promise.all(reads)).filter(isObject)) {
-        const name = `${shown["Name"] ?? `${shown[idField]} ${shown["Description"] ?? ""}`}`.trim();
+        // Several tokens can have one name.
+        const unique = type === "token" ? undefined : shown["Name"];
+        const name = `${unique ?? `${shown[idField]} ${shown["Description"] ?? ""}`}`.trim();
         try {
           if (shown["SecretID"] === HIDDEN)
             throw new Error(
