@@ -15,7 +15,7 @@ export {
 export { crc32 } from "./checksum.ts";
 export type { Clock } from "./clock.ts";
 export { ConnectionRoom, type RoomCounts } from "./connection-room.ts";
-export { isFlagOfLock } from "./consul-flags.ts";
+export { FLAGS_OF_LOCKS, isFlagOfLock } from "./consul-flags.ts";
 export { areEqualBytes } from "./equal-bytes.ts";
 export { ERROR_REASONS, type ErrorReason, isErrorReason } from "./error-reason.ts";
 export {

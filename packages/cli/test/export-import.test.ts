@@ -80,7 +80,7 @@ test("K134: flags pass through an export and an import with all their bits", () 
     }
   }));
 
-test("kv put keeps the flags of a key, or says that it can't", () =>
+test("kv put keeps the flags of a key, also with a lease", () =>
   withClient(async (client, endpoint) => {
     await client.write("a", "1", { flags: "42" });
     const { id } = JSON.parse((await run(endpoint, "lease grant 1m --json")).out);
@@ -93,8 +93,11 @@ test("kv put keeps the flags of a key, or says that it can't", () =>
       assert.deepEqual([err, found?.value, found?.flags], ["", value, "42"]);
       assert.equal(JSON.parse(out).revision, found?.modRevision);
     }
-    assert.match((await run(endpoint, "kv put a 4 --ttl 1m")).err, /Consul's flags 42.*--lease/);
-    assert.equal((await client.get("a"))?.flags, "42");
+    const numbered = await run(endpoint, "kv put a 4 --ttl 2m --session 1 --sequence 1");
+    assert.match(numbered.err, /flags 42.*--lease\n$/);
+    assert.equal((await run(endpoint, "kv put a 4 --ttl 2m")).err, "");
+    const { flags, lease = "", value } = (await client.get("a")) ?? {};
+    assert.deepEqual([value, flags, (await client.leases.show(lease)).ttlMs], ["4", "42", 120_000]);
     await assert.rejects(client.write("a", "", { flags: "-1" }), /flags must be an integer/);
   }));
 
@@ -167,14 +170,15 @@ test("E19: no import takes what a failed export has printed for the whole", () =
 
 test("E19: an export for Consul prints nothing if Consul would refuse a key", () =>
   withClient(async (client, endpoint) => {
-    const fitting = ["a b", "a..b", "a/", "b%2Fc", "ü/€?#"];
+    const fitting = ["a b", "a..b", "a/", "b%2Fc", "ü/€?#", "50% off..", "%2e%2e/%zz", "%FF"];
     const refused = ["/a", "a//b", "a/./b", "..", "a\nb", "on\u00a0call", "a\u200bb", "a\ue000"];
     refused.push(" a", "a ", "..%2Fa", "a/%2e%2E/b");
+    refused.push("my%20file", "v1..v2%3Adiff", "a b%2Fc", "%FF.%2e");
     for (const key of [...fitting, ...refused]) await client.write(key, "1");
     await client.write("most", "x".repeat(512 * 1_024));
     await client.write("over", "x".repeat(512 * 1_024 + 1));
     const { code, err, out } = await run(endpoint, "export --for-consul");
-    assert.deepEqual([code, out, err.match(/[:,] "[^"]*"(?=,\s"|\n)/g)?.length], [11, "", 13], err);
+    assert.deepEqual([code, out, err.match(/[:,] "[^"]*"(?=,\s"|\n)/g)?.length], [11, "", 17], err);
     const keysOf = async (more: string): Promise<string[]> =>
       JSON.parse((await run(endpoint, `export --for-consul --accept-losses keys${more}`)).out).map(
         ({ key }: { key: string }) => key,

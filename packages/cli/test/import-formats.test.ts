@@ -225,10 +225,7 @@ test("E19: a dump that is incomplete or damaged is imported only if that loss is
     };
     for (const [dump, kind, why] of [
       [ETCD, "keys", "only 3 of its 9 keys"],
-      ['{"header":{"revision":1},"kvs":[{"key":"L2E="}],"count":1}', "unverified", "--keys-only"],
-      ["[]", "unverified", "has no keys"],
-      ['{"header":{"revision":1}}', "unverified", "has no keys"],
-      ['[{"key":"a","flags":3304740253564472300,"value":""}]', "flags", "look rounded"],
+      ['[{"key":"a","flags":3304740253564472300,"value":""}]', "flags", "were rounded"],
       ['[{"key":"a","flags":0,"value":"","namespace":"team"}]', "keys", "no namespaces"],
     ] as const) {
       const { revision } = await client.list("");
@@ -244,8 +241,33 @@ test("E19: a dump that is incomplete or damaged is imported only if that loss is
         new RegExp(`^0 .*ACCEPTED, .*${why}`),
       );
     }
-    assert.match(
-      await run(ETCD.replace('"count":9', '"count":3')),
-      /^0 .*with a lease are left out/,
-    );
+  }));
+
+test("a dump that may well be whole is imported, with a note on what else it may be", () =>
+  withClient(async (client, endpoint) => {
+    const ofEtcd = (rest: string): string => `{"header":{"revision":6}${rest}}`;
+    for (const [dump, keys, note] of [
+      [ofEtcd(',"kvs":[{"key":"YQ==","value":"MQ=="}],"count":4'), ["a=1"], /1 of .* 4 .*filter/],
+      [ofEtcd(',"count":4'), [], /0 of .* 4 .*filter/],
+      [ofEtcd(',"kvs":[{"key":"YQ=="}],"count":1'), ["a="], /--keys-only/],
+      [ofEtcd(""), [], /has no keys/],
+      ["[]", [], /has no keys/],
+      ['[{"key":"a","flags":1767225600000000000,"value":""}]', ["a=1767225600000000000"], /jq/],
+    ] as const) {
+      const argv = ["import", "-", "--endpoint", endpoint];
+      const { code, err } = await runCommand(argv, { stdin: Buffer.from(dump) });
+      const { entries } = await client.list("");
+      const found = entries.map(({ flags = "", key, value }) => `${key}=${value}${flags}`);
+      assert.deepEqual([code, found], [0, keys], err);
+      assert.match(err, note);
+      await client.delete("a");
+    }
+  }));
+
+test("the advice for one key that exists says that overwriting takes all", () =>
+  withClient(async (client, endpoint) => {
+    await client.write("a", "1");
+    const stdin = Buffer.from('{"key":"a","value":"2"}');
+    const { err } = await runCommand(["import", "-", "--endpoint", endpoint], { stdin });
+    assert.match(err, /--existing overwrite replaces every /);
   }));

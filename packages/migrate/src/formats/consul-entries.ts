@@ -6,17 +6,22 @@ import type { ListEntry } from "@caucus/client";
 const UNCLEAN = /^\/|\/\/|(^|\/)\.\.?(\/|$)/;
 /** All but what Go's `unicode.IsPrint` allows. */
 const UNPRINTABLE = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
-/** From 1.21.6 on, Consul also looks for `..` in a key that it has decoded once more. */
-const ENCODED_PARENT = /(^|\/|%2f)(\.|%2e){2}(\/|%2f|$)/i;
+
+/** Consul decodes a key once more, if it has escapes and each % begins one. */
+function isRefusedOnceDecoded(key: string): boolean {
+  if (!key.includes("%") || /%(?![\da-f]{2})/i.test(key)) return false;
+  return / |%20|(\.|%2e){2}/i.test(key);
+}
 
 /** Why the newest Consul would refuse this key or store it under another name; undefined if it fits. */
 export function consulProblem(entry: ListEntry, valueBytesMax: number): string | undefined {
   const { encoding, key, keyEncoding, value } = entry;
   if (keyEncoding === "base64" || UNPRINTABLE.test(key))
     return "keys that are not UTF-8 or have an invisible character, which Consul refuses";
-  if (UNCLEAN.test(key) || ENCODED_PARENT.test(key))
-    return 'keys with a part that is empty, "." or "..", which Consul refuses';
+  if (UNCLEAN.test(key)) return 'keys with a part that is empty, "." or "..", which Consul refuses';
   if (/^ | $/.test(key)) return "keys that begin or end with a space, which Consul refuses";
+  if (isRefusedOnceDecoded(key))
+    return 'keys with an escape such as %20 that have a space or ".." once decoded, which Consul refuses';
   if (Buffer.byteLength(value, encoding) <= valueBytesMax) return undefined;
   return `keys with a value above ${valueBytesMax} bytes; raise Consul's kv_max_value_size and --consul-value-bytes-max`;
 }

@@ -1,5 +1,6 @@
 /** What `etcdctl get -w json` and `consul kv export` print, and what `/v1/kv/?recurse` answers. */
 import { isUtf8 } from "node:buffer";
+import { FLAGS_OF_LOCKS } from "@caucus/base";
 import { ExitError, isObject } from "@caucus/cli-base";
 import { exactBytes, type ImportedKey, importedFlags, invalid, shownKey } from "./imported-keys.ts";
 import type { Notes } from "./notes.ts";
@@ -55,18 +56,16 @@ const NO_KEYS = "the dump has no keys; check the address, prefix and token that 
 /** etcd leaves out every field that is empty or 0. */
 export function* etcdKeys(document: unknown, notes: Notes): Generator<ImportedKey> {
   const isKnown = isEtcdDump(document) || (isObject(document) && "kvs" in document);
-  const { count = 0, kvs = [] } = isKnown ? (document as Fields) : { kvs: null };
+  const { count = 0, kvs = [], more = false } = isKnown ? (document as Fields) : { kvs: null };
   const entries = entriesOf(kvs, ETCD_FIELDS, "etcdctl get -w json");
-  if (Number(count) > entries.length) {
-    notes.lose(
-      "keys",
-      `etcd has printed only ${entries.length} of its ${Number(count)} keys, as it does with --limit`,
-    );
-  }
-  if (entries.length === 0) notes.lose("unverified", NO_KEYS);
-  else if (!entries.some((entry) => "value" in entry)) {
-    notes.lose("unverified", "all values are empty, as they are with --keys-only of etcdctl");
-  }
+  const part = `only ${entries.length} of its ${Number(count)} keys`;
+  // etcd counts the keys of the range, also those that a filter leaves out.
+  if (more === true) notes.lose("keys", `etcd has printed ${part}, as it does with --limit`);
+  else if (Number(count) > entries.length)
+    notes.add(`etcd has printed ${part}, as it does with a filter such as --min-mod-rev`);
+  else if (entries.length === 0) notes.add(NO_KEYS);
+  if (entries.length > 0 && !entries.some((entry) => "value" in entry))
+    notes.add("all values are empty, as they also are with --keys-only of etcdctl");
   for (const [at, entry] of entries.entries()) {
     const key = bytesOf(at + 1, "key", entry["key"], "base64");
     const value = bytesOf(at + 1, "value", entry["value"] ?? "", "base64");
@@ -79,20 +78,24 @@ export function* etcdKeys(document: unknown, notes: Notes): Generator<ImportedKe
   }
 }
 
+/** Of any other flags, nothing tells whether they were round to begin with. */
+const ROUNDED_LOCKS: readonly string[] = FLAGS_OF_LOCKS.map((flags) => String(Number(flags)));
+
 /** `document` comes from `jsonWithFlags`. */
 export function* consulKeys(document: unknown, notes: Notes): Generator<ImportedKey> {
   const entries = consulEntries(document);
-  if (entries.length === 0) notes.lose("unverified", NO_KEYS);
+  if (entries.length === 0) notes.add(NO_KEYS);
   for (const [at, entry] of entries.entries()) {
     const key = bytesOf(at + 1, "key", entry["key"], "utf-8");
     const flags = importedFlags(entry["flags"], at + 1, "entry");
-    if (Number(flags) > Number.MAX_SAFE_INTEGER && String(Number(flags)) === flags) {
+    if (ROUNDED_LOCKS.includes(flags ?? ""))
       notes.lose(
         "flags",
-        "these flags look rounded, as jq and JavaScript leave them",
-        key.toString(),
+        "the flags of these locks were rounded, as by jq or JavaScript",
+        `${key}`,
       );
-    }
+    else if (Number(flags) > Number.MAX_SAFE_INTEGER && String(Number(flags)) === flags)
+      notes.add("if the dump has passed jq or JavaScript, these flags may be rounded", `${key}`);
     if ([entry["namespace"], entry["partition"]].some((name) => name && name !== "default")) {
       notes.lose(
         "keys",

@@ -63,7 +63,7 @@ export function existsAlready(found: ImportedKey | undefined, unit: Unit): ExitE
       : `${unit} ${found.number}: the key ${JSON.stringify(found.key.toString())}`;
   return new ExitError(
     "conditionFailed",
-    `${which} exists already; use --existing keep or --existing overwrite`,
+    `${which} exists already; --existing keep skips such keys, and --existing overwrite replaces every one of them`,
   );
 }
 

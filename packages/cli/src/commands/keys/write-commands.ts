@@ -115,7 +115,7 @@ export const PUT: CliCommand = defineCommand({
   otherWords: ["set", "write"],
   summary: "sets a key",
   about: [
-    "Sets a key, and returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1.5 MiB. If you may read the key, it keeps its Consul flags, so --ttl refuses a key that has some.",
+    "Sets a key, and returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1.5 MiB. If you may read the key, it keeps its Consul flags.",
   ],
   positionals: [
     KEY,
@@ -158,10 +158,15 @@ function writerOf(flags: PutFlags): Write {
     const kept = await consulFlagsOf(client, key);
     if (kept === undefined) return write(options);
     if (ttlMs === undefined) return write({ ...options, flags: kept });
-    throw new ExitError(
-      "usage",
-      `the key has Consul's flags ${kept}, which --ttl can't keep; use --lease, or delete the key first`,
-    );
+    // The route that grants a lease with the write takes no flags.
+    if (options.session !== undefined)
+      throw new ExitError(
+        "usage",
+        `to keep the key's Consul flags ${kept}, --ttl takes two writes, but --session numbers one; run caucus lease grant first, and give its id to --lease`,
+      );
+    const plain = clientOf(flags);
+    const { id } = await plain.leases.grant(ttlMs);
+    return plain.write(key, value, { ...options, flags: kept, lease: id });
   };
 }
 
