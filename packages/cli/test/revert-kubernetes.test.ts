@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { deflateRawSync } from "node:zlib";
 import * as fc from "fast-check";
 import { readKubernetesObject } from "../src/commands/undo/kubernetes-object.ts";
 import { type Bench, contents, withBench } from "./revert-bench.ts";
@@ -230,6 +231,52 @@ test("each way to end an object with effects outside the store is refused, and n
       ["/registry/x.io/namespaces/n", undefined, note([]), undefined],
       ["/copies/notes/n", undefined, note(["x.io/bucket"]), undefined],
       ["/registry/sets/app/db", undefined, builtIn("db"), /makes Kubernetes delete.*stake: w\./s],
+    ] as const) {
+      await write(bench, { [key]: "" });
+      const good = await write(bench, { [key]: past });
+      await write(bench, { [key]: present });
+      const { code, err } = await bench.kv(
+        `revert ${key} --exact --to ${good} --yes --controllers-stopped`,
+      );
+      assert.equal(code, expected ? 7 : 0, `${key}: ${err}`);
+      assert.match(err, expected ?? /to undo this/);
+    }
+  }));
+
+/** As an API server with --storage-compression-config stores an object. */
+function framed(object: Buffer | string, algorithm = 1) {
+  const { length } = object;
+  const varint = Buffer.from(length < 128 ? [length] : [length | 128, (length >> 7) & 127]);
+  const rest = algorithm === 1 ? [varint, deflateRawSync(object)] : [object];
+  const parts = ["\0k8s", Buffer.of(algorithm, 0, 0, 0, 0), ...rest];
+  return Buffer.concat(parts.map((part) => Buffer.from(part)));
+}
+
+test("a compressed object is judged like a plain one, and any unknown format is opaque", () =>
+  withBench(async (bench) => {
+    const [bound, own] = [claim("1", "disk"), "/own/persistentvolumeclaims/app/a"];
+    const note = JSON.stringify({ metadata: { uid: "n", finalizers: ["x.io/bucket"] } });
+    const cbor = (text: string) => Buffer.from(`\xd9\xd9\xf7${text}`, "latin1");
+    const opaque = /can't be read, and may have finalizers/;
+    for (const [key, past, present, expected] of [
+      [`${CLAIMS}a`, undefined, framed(bound), /at stake: disk\./],
+      [`${CLAIMS}a`, undefined, framed(bound, 0), /at stake: disk\./],
+      [`${CLAIMS}a`, bound, framed(claim("1", "disk", field(1, "x".repeat(200)))), undefined],
+      ["/registry/maps/app/a", undefined, framed(builtIn("a")), undefined],
+      ["/own/x.io/notes/n", undefined, framed(note), /\(x.io\/bucket\)/],
+      [`${CLAIMS}a`, undefined, framed(bound, 2), opaque],
+      [`${CLAIMS}a`, undefined, framed(bound).subarray(0, -3), opaque],
+      [
+        `${CLAIMS}a`,
+        undefined,
+        framed(JSON.stringify({ metadata: {}, spec: "x".repeat(3e6) })),
+        opaque,
+      ],
+      [`${CLAIMS}a`, undefined, "\0k8s", opaque],
+      [`${CLAIMS}a`, undefined, "kind: PersistentVolumeClaim\n", opaque],
+      [`${CLAIMS}a`, undefined, bound.subarray(0, -3), opaque],
+      [own, cbor("old"), cbor("new"), opaque],
+      ["/registry/other/app/a", undefined, '{"is":"no object"}', undefined],
     ] as const) {
       await write(bench, { [key]: "" });
       const good = await write(bench, { [key]: past });

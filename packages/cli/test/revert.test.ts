@@ -159,7 +159,10 @@ test("a plan that was changed is refused", () =>
     const plan = await interrupt(bench);
     const whole = readFileSync(join(plan, "state.json"), "utf8");
     const isRefused = async () =>
-      assert.match((await bench.kv("revert --all --to 3 --yes")).err, /is damaged/);
+      assert.match(
+        (await bench.kv("revert --all --to 3 --yes")).err,
+        /is damaged.*move that folder away/,
+      );
     for (const edit of [{ counts: null }, { done: 3 }, { request: 1 }, { session: "1" }]) {
       writeFileSync(join(plan, "state.json"), JSON.stringify({ ...JSON.parse(whole), ...edit }));
       await isRefused();
@@ -193,6 +196,15 @@ test("--exact and several prefixes select keys, and a prefix without keys is nam
       assert.match((await kv(line)).err, /no key begins with ".+", then or now/);
     const unquoted = await kv("revert b/ --to 5 14:05 --yes");
     assert.deepEqual([unquoted.code, await contents(client)], [2, spoiled]);
+    for (const [prefixes, code] of [
+      ["b/ c/", 0],
+      ["a/ b/", 0],
+      ["a/ c/", 2],
+      ["b/ d/*", 2],
+    ] as const) {
+      const ran = await kv(`revert ${prefixes} --to 5 --dry-run`);
+      assert.match(`${ran.code} ${ran.err}`, new RegExp(`^${code} .*no key begins with`, "s"));
+    }
 
     assert.equal((await kv("diff app --exact --since 5")).out, "changed  app  old  ->  new\n");
     await kv("revert app --exact --to 5 --yes");

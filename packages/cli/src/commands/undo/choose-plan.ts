@@ -150,6 +150,7 @@ async function draft(
       yield page;
     }
   }
+  const empty: Selection[] = [];
   async function* steps(): AsyncGenerator<Step> {
     for (const selection of selections) {
       const readBefore = read;
@@ -162,10 +163,12 @@ async function draft(
         const step = whole && flags.onlyMissing ? sparingStep(whole, each) : whole;
         if (step !== undefined) yield step;
       }
-      // That is a slip of the hand, or the second half of a time that lacks its quotes.
-      if (read === readBefore && selection.prefix !== "")
-        throw new ExitError("usage", `${printable(noKeyText(selection))} (nothing was written)`);
+      if (read === readBefore && selection.prefix !== "") empty.push(selection);
     }
+    // One folder of several may be unused. Another word may be a pattern, or the rest of a time that lacks its quotes.
+    const slip = empty.find(({ prefix }) => read === 0 || !/^[^*]*\/[^*]*$/.test(prefix));
+    if (slip !== undefined)
+      throw new ExitError("usage", `${printable(noKeyText(slip))} (nothing was written)`);
   }
   const head = {
     request: requestOf(flags),
@@ -180,7 +183,9 @@ async function draft(
     isOneByOne: flags.oneByOne,
     isOnlyMissing: flags.onlyMissing,
   };
-  return RevertPlan.draft(path, head, steps()).finally(() => bar.end());
+  const plan = await RevertPlan.draft(path, head, steps()).finally(() => bar.end());
+  for (const selection of empty) stderr.write(`${printable(noKeyText(selection))}\n`);
+  return plan;
 }
 
 /** A saved plan resumes only if this text is the same, so its form must not change. */

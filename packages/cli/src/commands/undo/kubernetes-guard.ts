@@ -17,8 +17,8 @@ import {
 import {
   type KubernetesObject,
   type Objects,
+  opaqueObject,
   readKubernetesObject,
-  UNREADABLE,
 } from "./kubernetes-object.ts";
 import { kubernetesRootOf, nameOf, namespaceKeysOf, placeOf } from "./kubernetes-place.ts";
 
@@ -249,7 +249,7 @@ export async function readEach(present: KeySource, keys: Iterable<string>): Prom
   const objects: Objects = new Map();
   for (const key of keys) {
     const found = await readObjects(present, [key], true);
-    const object = found === undefined ? { ...UNREADABLE, isOpaque: true } : found.get(key);
+    const object = found === undefined ? opaqueObject() : found.get(key);
     if (object !== undefined) objects.set(key, object);
   }
   return objects;

@@ -1,9 +1,15 @@
 /** Reads from a stored object of Kubernetes what its controllers go by when they delete something. */
+import { inflateRawSync } from "node:zlib";
 import { ByteReader, DecodeError } from "@caucus/base";
 
 const PROTOBUF = "k8s\0";
 const ENCRYPTED = "k8s:enc:";
-const CBOR = "\xd9\xd9\xf7";
+/** With --storage-compression-config, a byte for the algorithm and a checksum of four follow this. */
+const FRAME = "\0k8s";
+const FRAME_HEAD_BYTES = 9;
+const [STORED, DEFLATED] = [0, 1];
+/** An API server compresses no more than 1,472 KiB. */
+const INFLATED_BYTES_MAX = 2 * 1_024 * 1_024;
 const ENCRYPTION_KEY = /^k8s:enc:([^:]+:v\d+:[^:]+):/;
 const ENCRYPTION_HEAD_BYTES = 512;
 const TOKEN_TYPE = "kubernetes.io/service-account-token";
@@ -43,7 +49,7 @@ export interface KubernetesObject {
   readonly isTerminating: boolean;
   readonly owners: readonly Owner[];
   readonly finalizers: readonly string[];
-  /** Whether it can't be read, but is certainly an object. */
+  /** Whether it can't be read, but may be an object: all but an empty value, and JSON without metadata. */
   readonly isOpaque: boolean;
   /** As `PROVIDER:VERSION:NAME`, or empty. */
   readonly encryptionKey: string;
@@ -62,7 +68,7 @@ export interface KubernetesObject {
 /** By their keys. */
 export type Objects = Map<string, KubernetesObject>;
 
-export const UNREADABLE: KubernetesObject = {
+const UNREADABLE: KubernetesObject = {
   isReadable: false,
   uid: "",
   namespace: "",
@@ -77,9 +83,14 @@ export const UNREADABLE: KubernetesObject = {
   claim: undefined,
 };
 
+/** A new instance each time, because a review takes the same instance for an object that is not written. */
+export function opaqueObject(encryptionKey = ""): KubernetesObject {
+  return { ...UNREADABLE, isOpaque: true, encryptionKey };
+}
+
 /** Whether the first bytes are such as only Kubernetes writes. */
 export function isMarked(value: Buffer): boolean {
-  return beginsWith(value, PROTOBUF) || beginsWith(value, ENCRYPTED);
+  return [PROTOBUF, ENCRYPTED, FRAME].some((mark) => beginsWith(value, mark));
 }
 
 export function encryptionKeyOf(value: Buffer): string {
@@ -88,15 +99,29 @@ export function encryptionKeyOf(value: Buffer): string {
 
 /** Built-in objects are stored in protobuf, and custom resources in JSON. */
 export function readKubernetesObject(value: Buffer, key = ""): KubernetesObject {
-  if (beginsWith(value, ENCRYPTED) || beginsWith(value, CBOR))
-    return { ...UNREADABLE, isOpaque: true, encryptionKey: encryptionKeyOf(value) };
+  if (value.length === 0) return UNREADABLE;
+  if (beginsWith(value, ENCRYPTED)) return opaqueObject(encryptionKeyOf(value));
   try {
-    return beginsWith(value, PROTOBUF)
-      ? fromProtobuf(value.subarray(PROTOBUF.length), key)
-      : fromJson(value.toString());
+    const plain = beginsWith(value, FRAME) ? unframed(value) : value;
+    return beginsWith(plain, PROTOBUF)
+      ? fromProtobuf(plain.subarray(PROTOBUF.length), key)
+      : fromJson(plain.toString());
   } catch (thrown) {
-    if (thrown instanceof DecodeError || thrown instanceof SyntaxError) return UNREADABLE;
+    if (thrown instanceof DecodeError || thrown instanceof SyntaxError) return opaqueObject();
     throw thrown;
+  }
+}
+
+/** Deflated bytes follow their former length, as a varint. */
+function unframed(frame: Buffer): Buffer {
+  const [algorithm, rest] = [frame[FRAME.length], frame.subarray(FRAME_HEAD_BYTES)];
+  if (algorithm === STORED) return rest;
+  if (algorithm !== DEFLATED) throw new DecodeError("an unknown algorithm");
+  const deflated = rest.subarray(rest.findIndex((byte) => byte < 0x80) + 1);
+  try {
+    return inflateRawSync(deflated, { maxOutputLength: INFLATED_BYTES_MAX });
+  } catch {
+    throw new DecodeError("damaged, or too large");
   }
 }
 
@@ -107,7 +132,7 @@ function beginsWith(value: Buffer, mark: string): boolean {
 function fromProtobuf(envelope: Uint8Array, key: string): KubernetesObject {
   const object = partOf(envelope, ENVELOPE_OBJECT);
   const [metadata] = fieldOf(object, OBJECT_METADATA);
-  if (metadata === undefined) return UNREADABLE;
+  if (metadata === undefined) return opaqueObject();
   const namespace = textOf(metadata, METADATA.namespace);
   const resource = key.split("/").at(namespace === "" ? -2 : -3);
   const specOf = (wanted: string): Uint8Array =>
@@ -191,7 +216,7 @@ function fromJson(text: string): KubernetesObject {
   };
   const owners: unknown = Reflect.get(metadata, "ownerReferences") ?? [];
   const finalizers: unknown = Reflect.get(metadata, "finalizers") ?? [];
-  if (!Array.isArray(owners) || !Array.isArray(finalizers)) return UNREADABLE;
+  if (!Array.isArray(owners) || !Array.isArray(finalizers)) return opaqueObject();
   const apiVersion = field(object, "apiVersion");
   const ifKind = (kind: string, part: unknown): unknown =>
     apiVersion === "v1" && object["kind"] === kind ? part : undefined;

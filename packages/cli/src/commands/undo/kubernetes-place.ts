@@ -19,7 +19,7 @@ export interface Place {
 
 /**
  * The prefix of all keys of the Kubernetes that this key belongs to, if it does. Under another prefix
- * than the known ones, the value tells. Without one, only the keys of claims and volumes do.
+ * than the known ones, the value tells. Without one that can be read, only the keys of claims and volumes do.
  *
  * Such a key needs a revision of its own. A client of the API server whose watch ends within a revision
  * resumes after it, and never learns of the other objects.
@@ -27,7 +27,9 @@ export interface Place {
 export function kubernetesRootOf(key: string, value: Buffer | undefined): string | undefined {
   const known = KNOWN_ROOT.exec(key)?.[0];
   if (known !== undefined || !FIRST_FOLDER.test(key)) return known;
-  if (value === undefined) return STORAGE_KEY.test(key) ? KNOWN_RESOURCE.exec(key)?.[1] : undefined;
+  if (STORAGE_KEY.test(key) && (value === undefined || readKubernetesObject(value).isOpaque))
+    return KNOWN_RESOURCE.exec(key)?.[1];
+  if (value === undefined) return undefined;
   if (!isMarked(value) && !JSON_OBJECT.test(value.toString("latin1", 0, 16))) return undefined;
   const object = readKubernetesObject(value, key);
   const { home, resource } = placeOf(key, object);

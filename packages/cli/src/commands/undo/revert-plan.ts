@@ -143,7 +143,7 @@ export class RevertPlan {
     }
     throw new ExitError(
       "usage",
-      `the plan ${path} is damaged, or of a newer version; delete that folder to begin anew`,
+      `the plan ${path} is damaged, or of a newer version; to begin anew, move that folder away, which may have the only copy of the old values`,
     );
   }
 
