@@ -143,18 +143,22 @@ describe("the flags of gossip-and-raft", () => {
   });
 });
 
-it("refuses a variable's empty directory in place of the file's, but keeps to one with data", async () => {
-  const [ofFile, CAUCUS_DATA_DIR] = [join(directory, "volume"), join(directory, "image")];
+it("refuses a variable's empty directory in place of the file's data, but not any other", async () => {
+  const [ofFile, CAUCUS_DATA_DIR] = [join(directory, "volume"), join(directory, "chosen")];
   const [file] = await writeConf("two", "node_id = 1", `data_dir = ${JSON.stringify(ofFile)}`);
   const argv = ["--conf", file, "--disk-reserve-bytes=0"];
+  await using ofImage = startCaucus(["config", "show", ...argv], { CAUCUS_DATA_DIR: "/data" });
+  assert.equal((await ofImage.ended).code, 2);
+  // The last start finds data in both.
+  for (const each of [CAUCUS_DATA_DIR, "", CAUCUS_DATA_DIR]) {
+    await using node = startCaucus(["node", ...argv], { CAUCUS_DATA_DIR: each });
+    await node.saw(/listening on/);
+  }
   for (const command of [["node"], ["config", "show"]]) {
-    await using refused = startCaucus([...command, ...argv], { CAUCUS_DATA_DIR });
+    const empty = { CAUCUS_DATA_DIR: join(directory, "empty") };
+    await using refused = startCaucus([...command, ...argv], empty);
     await eventually("its end", () => refused.end ?? /listening on/.test(refused.printed()));
     assert.match(`${refused.end?.code} ${refused.printed()}`, /^2 .*CAUCUS_DATA_DIR.*two.toml:3/s);
-  }
-  for (const more of [["--data-dir", CAUCUS_DATA_DIR], []]) {
-    await using node = startCaucus(["node", ...argv, ...more], { CAUCUS_DATA_DIR });
-    await node.saw(/listening on/);
   }
   await using same = startCaucus(["config", "show", ...argv], { CAUCUS_DATA_DIR: `${ofFile}/` });
   assert.equal((await same.ended).code, 0);

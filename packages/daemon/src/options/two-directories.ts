@@ -5,7 +5,13 @@ import { readConfigLayer, readConfigText } from "@caucus/cli-base/config-file";
 import { isDataDirectory } from "@caucus/node";
 import { NODE_SCHEMA, type NodeFlags } from "./node-schema.ts";
 
-/** Throws unless the variable's directory already has a member's data, which must stay in use. */
+/** Whoever gives the variable another value has chosen it. */
+const OF_IMAGE = "/data";
+
+/**
+ * Throws if the variable is the image's, or if it would leave a member's data behind. A directory of
+ * the variable that already has such data must stay in use.
+ */
 export function refuseTwoDirectories(flags: NodeFlags, sources: Sources): void {
   const { conf, dataDir, id, storage } = flags;
   const source = sources["dataDir"];
@@ -15,7 +21,7 @@ export function refuseTwoDirectories(flags: NodeFlags, sources: Sources): void {
   const overridden = read.kind === "error" ? undefined : read.layer.get("dataDir");
   const [other = dataDir] = overridden?.texts ?? [];
   if (overridden === undefined || resolve(other) === resolve(dataDir)) return;
-  if (isDataDirectory(dataDir)) return;
+  if (isDataDirectory(dataDir) || (dataDir !== OF_IMAGE && !isDataDirectory(other))) return;
   throw new ExitError(
     "usage",
     `${source.name} names ${dataDir}, which has no data, and would override ${other} of ${describeSource(overridden.source)}; make them agree, or set ${source.name} to nothing`,
