@@ -89,6 +89,14 @@ test("the refusal of a * proposes no prefix that covers more than the pattern", 
       assert.match(await run(`kv delete --prefix ${prefix}`), /^2 .*did you mean "tenants\/"/);
   }));
 
+test("a watch of a prefix with a * resumes, also if its last key is gone", () =>
+  withClient(async (client, endpoint) => {
+    await client.write("certs/*.example.com/key", "1");
+    const { revision } = await client.delete("certs/*.example.com/key");
+    const line = `kv watch certs/*.example.com/ --revision ${revision} -- /bin/sh -c false`;
+    assert.match(await shellAt(endpoint)(line), new RegExp(`^1 .*--revision ${revision}`, "s"));
+  }));
+
 test("a * is not refused to a user who can't see whether keys begin with it", async () => {
   const list = () => Promise.reject(new CaucusError("permission_denied", "only write"));
   await checkPrefix({ list }, "certs/*.example.com/", { literal: false });

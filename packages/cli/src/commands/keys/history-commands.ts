@@ -84,7 +84,8 @@ export const WATCH: CliCommand = defineCommand({
     let failure: number | undefined;
     await untilStopped(context, async (lasting) => {
       const client = clientOf(flags);
-      if (!flags.exact) await checkPrefix(client, prefix, flags);
+      // The present keys say nothing about the past.
+      if (!flags.exact && flags.revision === undefined) await checkPrefix(client, prefix, flags);
       const found = await resolveRevision(flags.revision, client, context);
       const from = found && typeof flags.revision === "string" ? found + 1 : found;
       const options = { ...lasting, from, previous: flags.previous };
