@@ -40,16 +40,17 @@ function forwardHook(
   const ofRoute = config?.relayed === "json" ? undefined : config?.relayed;
   const route = `${method} ${url}`;
   return (request, reply, done) => {
-    const forward = (relayed?: ReadRequest): void => {
+    const forward = (relayed?: ReadRequest, body?: Buffer): void => {
       const forwarded: ForwardedRequest = {
         raw: request.raw,
         response: reply.raw,
         query: request.query as ForwardedRequest["query"],
         isRead:
           effect === "idempotent" ||
-          (relayed?.body ? ofRoute?.onlyReads?.(relayed.body) === true : isRead(request)),
+          (relayed && body ? ofRoute?.onlyReads?.(body) === true : isRead(request)),
         isWaiting: request.context.isWaiting,
-        hasBody: relayed === undefined && hasBody(request),
+        hasBody: body === undefined && hasBody(request),
+        body,
         isWebSocket: request.ws,
         vary: reply.getHeader("vary")?.toString(),
         relayed,
@@ -69,12 +70,13 @@ function forwardHook(
           done(request.ws ? undefined : thrown);
         });
     };
-    if (ofRoute === undefined || !isOrdinary(request, ofRoute)) return forward();
     const params = request.params as ReadRequest["params"];
-    const relay = (body?: Buffer): void =>
-      forward({ route, params, headers: ofRoute.headers, body });
-    if (hasBody(request)) readSmallBody(request.raw, relay);
-    else relay();
+    const isRelayed = ofRoute !== undefined && isOrdinary(request, ofRoute);
+    const relayed = isRelayed ? { route, params, headers: ofRoute.headers } : undefined;
+    // H81: a small body is kept, so that another member can get it if the first has not executed it.
+    if (hasBody(request) && Number(request.headers["content-length"]) <= SMALL_BODY_BYTES)
+      readSmallBody(request.raw, (body) => forward(relayed, body));
+    else forward(relayed);
   };
 }
 

@@ -42,10 +42,13 @@ test("H80: a node of another cluster at a member's address is passed over", asyn
   const reading = await agentBefore(t, [stranger, member.port]);
   assert.equal((await fetch(`${reading.url}/api/cluster`)).status, 200);
   const { url } = await agentBefore(t, [stranger, member.port]);
-  const refused = await fetch(`${url}/api/kv/a`, { method: "PUT", body: "1" });
+  // The agent does not keep a body of this size, so it can send it only once.
+  const refused = await fetch(`${url}/api/kv/a`, { method: "PUT", body: "1".repeat(40_000) });
   assert.equal(refused.status, 503);
   assert.match(await refused.text(), /a node of cluster d+ has its address.*not_applied/);
   assert.equal((await fetch(`${url}/api/kv/a`, { method: "PUT", body: "1" })).status, 200);
+  const small = await agentBefore(t, [stranger, member.port]);
+  assert.equal((await fetch(`${small.url}/api/kv/a`, { method: "PUT", body: "1" })).status, 200);
 });
 
 test("H85: no WebSocket is joined with a node at a member's address that has no cluster yet", async (t) => {

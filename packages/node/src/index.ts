@@ -211,6 +211,7 @@ export {
   ASKS_OTHERS_HEADER,
   CLIENT_FAULT_HEADER,
   FOR_CONSUL_HEADER,
+  NOT_APPLIED_HERE,
   RETRY_FOR_HEADER,
   TRY_ANOTHER_HEADER,
 } from "./requests/agent-headers.ts";

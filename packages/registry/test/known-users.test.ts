@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { type AgentLink, type GrantsAnswer, KnownUsers } from "../src/driver/known-users.ts";
 
@@ -54,6 +55,31 @@ test("V14: a token that was checked before the first load counts in an outage, b
   await user.require("discover", "web");
   rights.cluster = "d";
   await assert.rejects(user.rights(), /no member/);
+});
+
+test("V14: a known token waits six seconds for busy members, and their late refusal counts", async () => {
+  const rights = { cluster: "c", version: 1 };
+  const grants = { register: [], discover: [["web", "wec"]] };
+  let answer = Promise.withResolvers<object>();
+  answer.resolve({ grants, user: "token:u", rightsVersion: 1, cluster: "c" });
+  const due = new Map<number, () => void>();
+  const after = (ms: number, run: () => void) => {
+    due.set(ms, run);
+    return () => due.delete(ms);
+  };
+  const link = { rights, grantsOf: () => answer.promise } as unknown as AgentLink;
+  const users = new KnownUsers(link, { nowMs: () => 0, after, random: () => 0 }, () => false);
+  const user = users.userOf("t");
+  await user.rights();
+  rights.version++;
+  answer = Promise.withResolvers();
+  const waiting = user.require("discover", "web");
+  (due.get(6_000) ?? assert.fail())();
+  await waiting;
+  await user.require("discover", "web");
+  answer.reject(new CaucusError("unauthenticated", "revoked"));
+  await setImmediate();
+  await assert.rejects(user.rights(), /revoked/);
 });
 
 test("V14: a revoked token does not outlast a flood of questions", async () => {

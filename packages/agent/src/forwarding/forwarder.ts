@@ -5,6 +5,7 @@ import { CaucusError } from "@caucus/base";
 import {
   ASKS_OTHERS_HEADER,
   CLIENT_FAULT_HEADER,
+  NOT_APPLIED_HERE,
   RETRY_FOR_HEADER,
   TRY_ANOTHER_HEADER,
 } from "@caucus/node";
@@ -13,12 +14,18 @@ import type { Attempt, MemberPool } from "../members/member-pool.ts";
 import type { PooledMember } from "../members/member-source.ts";
 import { isEventStream, type MemberAnswer, relayCall } from "../members/relay-call.ts";
 import { encodeRelayed } from "../members/relay-messages.ts";
-import { type ForwardedRequest, type SendOutcome, sendToMember } from "./send-to-member.ts";
+import {
+  type ForwardedRequest,
+  type SendOutcome,
+  sendToMember,
+  unreachable,
+} from "./send-to-member.ts";
 import { SocketTunnel } from "./socket-tunnel.ts";
 
 /** The pause between two rounds over members that all lack a leader, and the most time for all rounds. */
 const ROUND_PAUSE_MS = 250;
 const ROUNDS_MS_MAX = 10_000;
+const CLIENT_GONE = "the client has gone";
 
 /** Until when members that are cut off have said that an election may still bring a leader. */
 interface Search {
@@ -65,8 +72,8 @@ export class Forwarder {
     const search: Search = { untilMs: 0 };
     for (;;) {
       try {
-        return await pool.tryMembers(pool.members(), outcome, (to, isLast) =>
-          this.#attempt(to, request, search, isLast),
+        return await pool.tryMembers(pool.members(), outcome, (to, timeoutMs) =>
+          this.#attempt(to, request, search, timeoutMs),
         );
       } catch (thrown) {
         if (performance.now() >= search.untilMs || this.#isStopping) throw thrown;
@@ -92,10 +99,11 @@ export class Forwarder {
     member: PooledMember,
     request: ForwardedRequest,
     search: Search,
-    isLast: boolean,
+    timeoutMs: number,
   ): Promise<Attempt<MemberAnswer | undefined>> {
     const { hasBody, isRead, raw, response } = request;
-    const sent = await this.#send(member, request, isLast);
+    if (response.destroyed) throw this.#pool.noMember([CLIENT_GONE], "not_applied");
+    const sent = await this.#send(member, request, timeoutMs);
     if (sent.kind === "upgraded") {
       response.writeHead(101, sent.answer.headers).flushHeaders();
       const tunnel = new SocketTunnel(raw.socket, sent.socket);
@@ -105,11 +113,15 @@ export class Forwarder {
     if (sent.kind === "answered") {
       const { answer } = sent;
       const leftMs = Number(answer.headers[RETRY_FOR_HEADER]);
-      // The last member's refusal goes to the client, because it names the cause.
-      const isUnavailable = TRY_ANOTHER_HEADER in answer.headers && !isLast;
-      if ((leftMs >= 0 || isUnavailable) && isRead && !hasBody) {
+      const advice = answer.headers[TRY_ANOTHER_HEADER];
+      if (!hasBody && (isRead ? advice !== undefined : advice === NOT_APPLIED_HERE)) {
+        // If nobody reads it, it ends with the client's response.
+        if (answer.body instanceof Readable) answer.body.on("error", () => {});
+        const refusal = (): MemberAnswer => this.#answer(request, member, answer);
+        return { kind: "failed", why: "it can't serve this request now", refusal };
+      }
+      if (leftMs >= 0 && isRead && !hasBody) {
         if (answer.body instanceof Readable) answer.body.on("error", () => {}).resume();
-        if (isUnavailable) return { kind: "failed", why: "it can't serve reads now" };
         search.untilMs = Math.max(
           search.untilMs,
           performance.now() + Math.min(leftMs, ROUNDS_MS_MAX),
@@ -134,27 +146,28 @@ export class Forwarder {
       this.#pool.avoid(member);
       throw this.#lost(request, member, why);
     }
-    if (sent.kind === "unreachable" || (isRead && !hasBody)) return { kind: "failed", why };
+    if (sent.kind === "unreachable") return { kind: "failed", why, isBusy: sent.isBusy };
+    if (isRead && !hasBody) return { kind: "failed", why };
     return { kind: "failed", why, isFinal: true, error: this.#lost(request, member, why) };
   }
 
-  #send(member: PooledMember, request: ForwardedRequest, isLast: boolean): Promise<SendOutcome> {
+  #send(member: PooledMember, request: ForwardedRequest, timeoutMs: number): Promise<SendOutcome> {
     return isWait(request)
-      ? this.#sendWait(member, request, isLast)
-      : send(member, request, isLast);
+      ? this.#sendWait(member, request, timeoutMs)
+      : send(member, request, timeoutMs);
   }
 
   /** When the agent stops, a wait is asked again without waiting, so that its client gets an answer. */
   async #sendWait(
     member: PooledMember,
     request: ForwardedRequest,
-    isLast: boolean,
+    timeoutMs: number,
   ): Promise<SendOutcome> {
     if (!this.#isStopping) {
       let abandon = (): void => {};
       const end = (): void => abandon();
       this.#streams.add(end);
-      const sent = await send(member, request, isLast, (given) => {
+      const sent = await send(member, request, timeoutMs, (given) => {
         abandon = given;
         if (this.#isStopping) end();
       });
@@ -162,7 +175,7 @@ export class Forwarder {
       if (!this.#isStopping || sent.kind === "answered") return sent;
     }
     dropWait(request);
-    return await send(member, request, isLast);
+    return await send(member, request, timeoutMs);
   }
 
   #answer(request: ForwardedRequest, from: PooledMember, given: MemberAnswer): MemberAnswer {
@@ -217,22 +230,22 @@ function dropWait({ query, raw }: ForwardedRequest): void {
 async function send(
   member: PooledMember,
   request: ForwardedRequest,
-  isLast: boolean,
+  timeoutMs: number,
   began?: (abandon: () => void) => void,
 ): Promise<SendOutcome> {
-  const { isRead, query, raw, relayed, response } = request;
-  if (relayed === undefined) return await sendToMember(member, request, isLast, began);
-  const found = member.relay.get(member.request, isLast);
+  const { body, isRead, query, raw, relayed, response } = request;
+  if (relayed === undefined) return await sendToMember(member, request, timeoutMs, began);
+  const found = member.relay.get(member.request, timeoutMs);
   const relay = found instanceof Promise ? await found : found;
-  if (relay instanceof Error) return { kind: "unreachable", why: relay.message };
+  if (relay instanceof Error) return unreachable(relay);
   if (relay !== "declined" && !response.destroyed) {
-    const { body, params, route } = relayed;
+    const { params, route } = relayed;
     const headers = relayedHeaders(raw.headers, member.cluster, relayed.headers);
     if (isRead) headers[ASKS_OTHERS_HEADER] = "true";
     const message = encodeRelayed({ route, url: raw.url ?? "", params, query, headers }, body);
     const sent = await relayCall(relay, message, response, began);
     if (sent !== undefined) return sent;
   }
-  if (response.destroyed) return { kind: "unreachable", why: "the client has gone" };
-  return await sendToMember(member, request, isLast, began);
+  if (response.destroyed) return unreachable(new Error(CLIENT_GONE));
+  return await sendToMember(member, request, timeoutMs, began);
 }

@@ -5,7 +5,7 @@ import { answeredHeaders, forwardedHeaders } from "../members/forwarded-headers.
 import type { PooledMember } from "../members/member-source.ts";
 import type { CallOutcome, MemberAnswer } from "../members/relay-call.ts";
 import type { RelayedRequest } from "../members/relay-messages.ts";
-import { whenConnected } from "../members/when-connected.ts";
+import { BusyError, whenConnected } from "../members/when-connected.ts";
 
 /** A client's request. */
 export interface ForwardedRequest {
@@ -16,6 +16,8 @@ export interface ForwardedRequest {
   readonly isWaiting: boolean;
   /** Whether it has a body that is still unread, and so can be sent only once. */
   readonly hasBody: boolean;
+  /** A small body, which the agent has read to its end. */
+  readonly body: Buffer | undefined;
   readonly isWebSocket: boolean;
   /** The `Vary` header of this node's own answer. */
   readonly vary: string | undefined;
@@ -27,7 +29,6 @@ export interface ForwardedRequest {
 export interface ReadRequest extends Omit<RelayedRequest, "headers" | "query" | "url"> {
   /** The names of the headers that its route reads. */
   readonly headers: readonly string[];
-  readonly body: Buffer | undefined;
 }
 
 export type SendOutcome =
@@ -35,7 +36,7 @@ export type SendOutcome =
   /** The member has accepted a WebSocket, which `socket` now carries. */
   | { readonly kind: "upgraded"; readonly answer: IncomingMessage; readonly socket: Socket }
   /** There was no connection, so the member knows nothing of the request, and its body is unread. */
-  | { readonly kind: "unreachable"; readonly why: string };
+  | { readonly kind: "unreachable"; readonly why: string; readonly isBusy: boolean };
 
 /**
  * Passes a client's request on to one member over HTTP, with its body as it arrives. Ends the request when the
@@ -43,8 +44,8 @@ export type SendOutcome =
  */
 export function sendToMember(
   { cluster, forwarding, request }: PooledMember,
-  { hasBody, isRead, isWebSocket, raw, relayed, response }: ForwardedRequest,
-  isLastMember: boolean,
+  { body, hasBody, isRead, isWebSocket, raw, response }: ForwardedRequest,
+  timeoutMs: number,
   began?: (abandon: () => void) => void,
 ): Promise<SendOutcome> {
   return new Promise((resolve) => {
@@ -56,10 +57,10 @@ export function sendToMember(
     let isUpgraded = false;
     forwarding.add(sending);
     let isConnected = false;
-    whenConnected(sending, isLastMember, () => {
+    whenConnected(sending, timeoutMs, () => {
       isConnected = true;
       if (hasBody) raw.pipe(sending);
-      else sending.end(relayed?.body);
+      else sending.end(body);
     });
     const abandon = (): void => void sending.destroy();
     response.once("close", abandon);
@@ -74,8 +75,8 @@ export function sendToMember(
       if (begun.length > 0) socket.unshift(begun);
       resolve({ kind: "upgraded", answer, socket });
     });
-    sending.on("error", ({ message: why }) => {
-      resolve({ kind: isConnected ? "lost" : "unreachable", why });
+    sending.on("error", (error) => {
+      resolve(isConnected ? { kind: "lost", why: error.message } : unreachable(error));
     });
     sending.once("close", () => {
       response.off("close", abandon);
@@ -84,6 +85,10 @@ export function sendToMember(
       if (isConnected) raw.unpipe(sending).resume();
     });
   });
+}
+
+export function unreachable(error: Error): SendOutcome {
+  return { kind: "unreachable", why: error.message, isBusy: error instanceof BusyError };
 }
 
 function answerOf(answer: IncomingMessage): MemberAnswer {

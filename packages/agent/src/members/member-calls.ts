@@ -12,11 +12,11 @@ import { MemberExchange, type WholeAnswer } from "./member-exchange.ts";
 import type { Attempt, MemberPool } from "./member-pool.ts";
 import type { PooledMember } from "./member-source.ts";
 import { FLEET_FEED } from "./relay-messages.ts";
-import { LAST_MEMBER_MS_MAX } from "./when-connected.ts";
+import { BusyError, STEP_MS } from "./when-connected.ts";
 
 /**
- * The timeout of each kind of call. A member gives a write five seconds. `can` is a question about a
- * right, and its timeout begins with the connection. All other kinds belong to the registry.
+ * The least timeout of each kind of call, once it has a connection. A member gives a write five seconds.
+ * `can` is a question about a right. All other kinds belong to the registry.
  */
 const TIMEOUTS_MS = { feed: 8_000, renew: 1_000, read: 2_000, write: 6_000, can: 2_000 } as const;
 /** Pings find a dead member sooner. An agent is slow to leave a busy one, because moving costs the others. */
@@ -27,6 +27,7 @@ const FLEET_TIMEOUTS_MS = {
 } as const;
 /** For so long, an agent without gossip stays with a member that has no leader. A whole fleet would move. */
 const ELECTION_WAIT_MS = 3_000;
+const STOPPED = "the registry has stopped";
 const MOVED = "its renewals go to another member";
 /** A page of the feed ends within 50 rows after 256 KiB. */
 const REGISTRY_BYTES_MAX: number = 4 * 1_024 * 1_024;
@@ -97,15 +98,20 @@ export class MemberCalls {
   async #ask(question: Question): Promise<Answer> {
     const { bearer, kind } = question;
     if (bearer !== undefined && !BEARER.test(bearer)) throw commandError(INVALID_CREDENTIAL);
-    const attempt = (member: PooledMember, isLast: boolean): Promise<Attempt<Answer>> =>
-      this.#attempt(member, question, isLast && kind === "can");
+    const attempt = async (member: PooledMember, timeoutMs: number): Promise<Attempt<Answer>> => {
+      if (kind !== "feed" && kind !== "renew")
+        return await this.#attempt(member, question, timeoutMs);
+      // These two have loops of their own, and their agent must notice soon that it is cut off.
+      const tried = await this.#attempt(member, question, 0);
+      return tried.kind === "failed" ? { ...tried, isBusy: false } : tried;
+    };
     return await this.#pool.tryMembers(this.#membersFor(kind), "not_applied", attempt);
   }
 
   /** Ends the calls of the registry for good. Forwarded requests and questions about rights go on. */
   endRegistry(): void {
     this.#hasRegistryEnded = true;
-    for (const exchange of this.#open) exchange.cancel("the registry has stopped");
+    for (const exchange of this.#open) exchange.cancel(STOPPED);
   }
 
   /**
@@ -131,15 +137,16 @@ export class MemberCalls {
   async #attempt(
     member: PooledMember,
     question: Question,
-    isLastMember: boolean,
+    timeoutMs: number,
   ): Promise<Attempt<Answer>> {
     const { kind } = question;
-    const exchange = this.#begin(member, question, isLastMember);
+    if (this.#hasRegistryEnded && kind !== "can")
+      throw this.#pool.noMember([STOPPED], "not_applied");
+    const exchange = this.#begin(member, question, timeoutMs);
     let answer: WholeAnswer;
     try {
       answer =
-        (this.#pool.listed && (await this.#relayed(exchange, kind))) ??
-        (await exchange.overHttp(kind === "can"));
+        (this.#pool.listed && (await this.#relayed(exchange, kind))) ?? (await exchange.overHttp());
     } catch (thrown) {
       const { message: why } = thrown as Error;
       const mayHaveWritten = kind === "write" && exchange.mayHaveArrived;
@@ -150,7 +157,7 @@ export class MemberCalls {
       // before the next member, because a slow one would otherwise cause a storm of connections.
       const isFinal =
         mayHaveWritten || kind === "feed" || (kind === "renew" && this.#pool.listed !== undefined);
-      return { kind: "failed", why, outcome, isFinal };
+      return { kind: "failed", why, outcome, isFinal, isBusy: thrown instanceof BusyError };
     } finally {
       this.#open.delete(exchange);
       if (this.#feeding === exchange) this.#feeding = undefined;
@@ -161,23 +168,23 @@ export class MemberCalls {
     return judged;
   }
 
-  #begin(member: PooledMember, question: Question, isLastMember: boolean): MemberExchange {
+  #begin(member: PooledMember, question: Question, timeoutMs: number): MemberExchange {
     const { agentToken = "", bearer, body, isOfConsul, kind, path } = question;
     const { listed } = this.#pool;
     const headers: Record<string, string> = {};
     if (bearer !== undefined) headers["authorization"] = `Bearer ${bearer}`;
     if (BEARER.test(agentToken)) headers[AGENT_TOKEN_HEADER] = agentToken;
     if (isOfConsul === true) headers[FOR_CONSUL_HEADER] = "true";
+    const leastMs = (listed ? FLEET_TIMEOUTS_MS : TIMEOUTS_MS)[kind];
     const exchange = new MemberExchange(member, {
       path,
       cluster:
         kind === "feed" && listed?.mayNameCluster(member.address) ? undefined : member.cluster,
       headers,
       body: body && JSON.stringify(body),
-      timeoutMs: isLastMember
-        ? LAST_MEMBER_MS_MAX
-        : (listed ? FLEET_TIMEOUTS_MS : TIMEOUTS_MS)[kind],
-      isLastMember,
+      connectionTimeoutMs: Math.max(timeoutMs, Math.min(leastMs, STEP_MS)),
+      timeoutMs: Math.max(timeoutMs, leastMs),
+      isOfClient: kind === "can" || kind === "read",
       answerBytesMax: kind === "can" ? CAN_BYTES_MAX : REGISTRY_BYTES_MAX,
     });
     if (kind !== "can") this.#open.add(exchange);
@@ -219,21 +226,24 @@ export class MemberCalls {
 /** Throws a refusal that every member would give. */
 function judge(answer: WholeAnswer, kind: Question["kind"], isBinary: boolean): Attempt<Answer> {
   const json = isBinary && answer.status === 200 ? {} : jsonOf(answer);
-  const isFinal = kind === "feed" || kind === "write";
   if (json === undefined)
     return {
       kind: "failed",
       why: "its answer is not JSON",
       outcome: kind === "write" ? "unknown" : "not_applied",
-      isFinal,
+      isFinal: kind === "feed" || kind === "write",
     };
   const isClear = kind !== "can" || typeof json["allowed"] === "boolean";
   if (answer.status === 200 && isClear) return { kind: "answered", value: { whole: answer, json } };
   const error = errorOf(answer, json, kind);
   if (kind === "can" ? OF_CLIENT.test(error.code) : !OF_MEMBER.test(error.code)) throw error;
   const why = `it answers with ${answer.status}`;
-  if (kind === "can") return { kind: "failed", why };
-  return { kind: "failed", why: `${why}: ${error.message}`, error, isFinal };
+  const isBusy = error.code === "overloaded";
+  if (kind === "can") return { kind: "failed", why, isBusy };
+  // A member without a leader has already waited for one, and so would the next.
+  const mayRepeat = error.outcome === "not_applied" && (isBusy || error.code === "unavailable");
+  const isFinal = kind === "feed" || (kind === "write" && !mayRepeat);
+  return { kind: "failed", why: `${why}: ${error.message}`, error, isFinal, isBusy };
 }
 
 function jsonOf({ bytes }: WholeAnswer): JsonAnswer | undefined {

@@ -7,7 +7,7 @@ import { forwardedHeaders, relayedHeaders } from "./forwarded-headers.ts";
 import type { PooledMember } from "./member-source.ts";
 import { relayCall } from "./relay-call.ts";
 import { encodeRelayed, type RelayedQuery } from "./relay-messages.ts";
-import { whenConnected } from "./when-connected.ts";
+import { BusyError, whenConnected } from "./when-connected.ts";
 
 export interface MemberRequest {
   readonly path: string;
@@ -16,9 +16,12 @@ export interface MemberRequest {
   readonly headers: Readonly<Record<string, string>>;
   /** JSON. With it, the method is POST. */
   readonly body: string | undefined;
+  /** For each step of a new connection. */
+  readonly connectionTimeoutMs: number;
+  /** For the answer, once there is a connection. */
   readonly timeoutMs: number;
-  /** Whether a client waits for it, and no other member is left to ask. */
-  readonly isLastMember?: boolean;
+  /** Whether it ends, like the requests of clients, when its member is found dead. */
+  readonly isOfClient?: boolean;
   readonly answerBytesMax: number;
 }
 
@@ -44,14 +47,13 @@ export class MemberExchange {
     this.#request = request;
   }
 
-  cancel(why: string): void {
-    this.#error ??= new Error(why);
+  cancel(why: string, Failure: new (why: string) => Error = Error): void {
+    this.#error ??= new Failure(why);
     this.#abandon?.(this.#error);
   }
 
-  /** With `waitsForConnection`, the timeout begins only once there is one. */
-  async overHttp(waitsForConnection: boolean): Promise<WholeAnswer> {
-    const { body, cluster, headers: given, isLastMember = false, path } = this.#request;
+  async overHttp(): Promise<WholeAnswer> {
+    const { body, cluster, connectionTimeoutMs, headers: given, isOfClient, path } = this.#request;
     const headers = { ...forwardedHeaders({}, cluster), ...given };
     if (body !== undefined) headers["content-type"] = "application/json";
     const sending = this.member.request({
@@ -59,15 +61,16 @@ export class MemberExchange {
       path,
       headers,
     });
-    const startTimer = (): void => void sending.once("close", this.#startTimer());
-    if (waitsForConnection) whenConnected(sending, isLastMember, startTimer);
-    else startTimer();
-    this.#abandon = (error) => sending.destroy(error);
-    this.mayHaveArrived = true;
-    sending.on("error", ({ code }: NodeJS.ErrnoException) => {
-      this.mayHaveArrived = code !== "ECONNREFUSED";
+    const { forwarding } = this.member;
+    if (isOfClient) forwarding.add(sending.once("close", () => forwarding.delete(sending)));
+    // Nothing is sent before that, so a write that has got no connection may be repeated.
+    whenConnected(sending, connectionTimeoutMs, () => {
+      this.mayHaveArrived = true;
+      sending.once("close", this.#startTimer()).end(body);
     });
-    const [answer] = (await once(sending.end(body), "response")) as [IncomingMessage];
+    this.#abandon = (error) => sending.destroy(error);
+    sending.on("error", () => {});
+    const [answer] = (await once(sending, "response")) as [IncomingMessage];
     return {
       status: Number(answer.statusCode),
       headers: answer.headers,
@@ -78,7 +81,10 @@ export class MemberExchange {
   /** Resolves with undefined if the member has not acted on the request, and wants it over HTTP. */
   async overRelay(): Promise<WholeAnswer | undefined> {
     const { body, cluster, headers: given, path: url } = this.#request;
-    const relay = await this.member.relay.get(this.member.request, this.#request.isLastMember);
+    const relay = await this.member.relay.get(
+      this.member.request,
+      this.#request.connectionTimeoutMs,
+    );
     if (this.#error !== undefined || relay instanceof Error) throw this.#error ?? relay;
     if (relay === "declined") return undefined;
     this.connection = relay;
@@ -108,7 +114,10 @@ export class MemberExchange {
 
   #startTimer(): () => void {
     const { timeoutMs } = this.#request;
-    const timer = setTimeout(() => this.cancel(`no answer within ${timeoutMs} ms`), timeoutMs);
+    const timer = setTimeout(
+      () => this.cancel(`no answer within ${timeoutMs} ms`, BusyError),
+      timeoutMs,
+    );
     return () => clearTimeout(timer);
   }
 

@@ -1,5 +1,6 @@
 import { Agent, type ClientRequest, type RequestOptions, request } from "node:http";
 import { request as requestByTls, Agent as TlsAgent } from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createSecureContext, type SecureContext } from "node:tls";
 import {
   type Address,
@@ -20,11 +21,17 @@ import { ListedMembers } from "./listed-members.ts";
 import type { MemberLink, MemberSource, PooledMember, Sighting } from "./member-source.ts";
 import { AVOIDED_MS, Recovery } from "./recovery.ts";
 import { RelayLink } from "./relay-link.ts";
+import { STEP_MS } from "./when-connected.ts";
 
 /** What trouble adds to a member's place. Without any, a place is below 2. */
 const PENALTIES = { troubled: 2, unready: 4, failed: 6 } as const;
 /** How many members are tried for one request. */
 const TRIES_MAX = 3;
+/**
+ * H264: behind a crowd, a member takes seconds for each step, and giving up would only fail the client.
+ * So the last choice gets a long timeout, and those that were busy share what is left of the deadline.
+ */
+const BUSY = { timeoutMsMax: 15_000, deadlineMs: 30_000, pauseMs: 500 } as const;
 /**
  * An agent asks a load balancer for another member at most so often. Once its renewals have failed for
  * `outageMs`, probably no member has a leader, and the connections of a fleet would only burden them.
@@ -49,12 +56,16 @@ export type Attempt<Value> =
       readonly why: string;
       /** Whether no other member may be asked. */
       readonly isFinal?: boolean;
+      /** Whether this member may be asked again: it was slow or overloaded, and has changed nothing. */
+      readonly isBusy?: boolean;
+      /** Gives the member's own refusal, which names the cause, if no other member answers. */
+      readonly refusal?: () => Value;
       /** The error for the caller if no other member answers. Default `no_member`, with `outcome`. */
       readonly error?: CaucusError;
       readonly outcome?: Outcome;
     };
 
-type Failure = Extract<Attempt<never>, { readonly kind: "failed" }>;
+type Failure<Value = unknown> = Extract<Attempt<Value>, { readonly kind: "failed" }>;
 
 interface Link extends MemberLink {
   readonly connections: Agent;
@@ -172,25 +183,54 @@ export class MemberPool {
   /**
    * Asks one member after another until one answers, and avoids those that fail. An attempt that
    * throws ends this without blame for its member. `outcome` is that of a request that reached nobody.
+   * An attempt gives its member at least `timeoutMs` for each step after TCP's.
    */
   async tryMembers<Value>(
     members: readonly PooledMember[],
     outcome: Outcome,
-    attempt: (member: PooledMember, isLast: boolean) => Promise<Attempt<Value>>,
+    attempt: (member: PooledMember, timeoutMs: number) => Promise<Attempt<Value>>,
   ): Promise<Value> {
-    const failures = new Set<string>();
-    let last: Failure | undefined;
-    const chosen = this.listed ? triesOf(members) : members.slice(0, TRIES_MAX);
-    for (const [at, member] of chosen.entries()) {
-      const tried = await attempt(member, at === chosen.length - 1);
+    const failures = new Map<string, string>();
+    const busy = new Set<PooledMember>();
+    let last: Failure<Value> | undefined;
+    let refusal: Failure<Value>["refusal"];
+    for await (const [member, timeoutMs] of this.#turns(members, busy)) {
+      const tried = await attempt(member, timeoutMs);
       if (tried.kind === "answered") return tried.value;
       last = tried;
-      failures.add(`${member.name}: ${tried.why}`);
+      // After a final failure, a write may have been applied, which an earlier refusal would deny.
+      refusal = tried.isFinal ? undefined : (tried.refusal ?? refusal);
+      failures.set(member.name, `${member.name}: ${tried.why}`);
       if (this.#isClosed) break;
       this.#noteFailure(member, tried);
       if (tried.isFinal) break;
+      if (tried.isBusy) busy.add(member);
     }
-    throw last?.error ?? this.noMember([...failures], last?.outcome ?? outcome);
+    if (refusal !== undefined && last?.error === undefined) return refusal();
+    throw last?.error ?? this.noMember([...failures.values()], last?.outcome ?? outcome);
+  }
+
+  /** H264: whom to ask, and with what timeout. The caller adds those to `busy` that are to be asked again. */
+  async *#turns(
+    members: readonly PooledMember[],
+    busy: Set<PooledMember>,
+  ): AsyncGenerator<readonly [PooledMember, number]> {
+    const deadlineMs = performance.now() + BUSY.deadlineMs;
+    const chosen = this.listed ? triesOf(members) : members.slice(0, TRIES_MAX);
+    for (const [at, member] of chosen.entries())
+      yield [member, at < chosen.length - 1 ? STEP_MS : BUSY.timeoutMsMax];
+    while (busy.size > 0) {
+      await sleep(BUSY.pauseMs * (0.5 + Math.random()), undefined, { ref: false });
+      for (const member of [...busy]) {
+        const leftMs = deadlineMs - performance.now();
+        if (leftMs < STEP_MS || this.#isClosed) return;
+        const shareMs = Math.min(Math.floor(leftMs / busy.size), BUSY.timeoutMsMax);
+        busy.delete(member);
+        // One that has died meanwhile was not merely busy.
+        if (this.members().some(({ relay }) => relay === member.relay))
+          yield [member, Math.max(shareMs, STEP_MS)];
+      }
+    }
   }
 
   #noteFailure(member: PooledMember, { error, why }: Failure): void {

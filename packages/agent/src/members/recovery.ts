@@ -9,6 +9,7 @@ const PROBE = {
   // An agent without gossip keeps only one connection, because a member has thousands of them.
   headers: { connection: "close" },
   body: undefined,
+  connectionTimeoutMs: 2_000,
   timeoutMs: 2_000,
   answerBytesMax: 64 * 1_024,
 } as const;
@@ -44,7 +45,7 @@ export class Recovery {
 }
 
 function isReady(member: PooledMember): Promise<boolean> {
-  return new MemberExchange(member, { ...PROBE, cluster: member.cluster }).overHttp(true).then(
+  return new MemberExchange(member, { ...PROBE, cluster: member.cluster }).overHttp().then(
     ({ status }) => status === 200,
     () => false,
   );

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { GrpcConnection, TurnPacer } from "@caucus/grpc";
 import type { NodeSecurity } from "@caucus/security";
 import { RELAY_MESSAGE_BYTES_MAX, RELAY_PATH, RELAY_PROTOCOL } from "./relay-messages.ts";
-import { LAST_MEMBER_MS_MAX, whenConnected } from "./when-connected.ts";
+import { BusyError, STEP_MS, whenConnected } from "./when-connected.ts";
 
 /**
  * How long an upgrade may take, and for how long a member that has declined it is not asked again.
@@ -101,12 +101,13 @@ export class RelayLink {
     return true;
   }
 
-  get(request: Request, isLastMember = false): Relay | Promise<Relay> {
+  /** A member gets at least `timeoutMs` for each step of a new connection. */
+  get(request: Request, timeoutMs: number = STEP_MS): Relay | Promise<Relay> {
     this.#usedMs = performance.now();
     this.#drainIfDistrusted();
     if (this.#connection?.isDraining === false) return this.#connection;
     if (performance.now() < this.#declinedUntilMs) return "declined";
-    this.#opening ??= this.#open(request, isLastMember)
+    this.#opening ??= this.#open(request, timeoutMs)
       .then((relay) => {
         this[relay instanceof GrpcConnection ? "openedMs" : "missedMs"] = performance.now();
         return relay;
@@ -122,19 +123,22 @@ export class RelayLink {
     if (this.#authorities !== this.#security?.authorities) this.#connection?.drain();
   }
 
-  #open(request: Request, isLastMember: boolean): Promise<Relay> {
+  #open(request: Request, timeoutMs: number): Promise<Relay> {
     this.#authorities = this.#security?.authorities;
     // A seed that has never answered may as well be a slow member.
     const isKnownBalancer = this.isBalancer && this.#connection !== undefined;
     const { declinedMs, upgradeMsMax } = isKnownBalancer ? OF_BALANCER : OF_MEMBER;
-    const isPatient = isLastMember && !isKnownBalancer;
+    const stepMs = isKnownBalancer ? STEP_MS : timeoutMs;
     const headers = { connection: "upgrade", upgrade: RELAY_PROTOCOL };
     const sending = request({ path: RELAY_PATH, headers });
     const forget = (): void => void this.#forwarding.delete(sending);
     this.#forwarding.add(sending.once("close", forget));
-    whenConnected(sending, isPatient, () => {
-      const ms = isPatient ? LAST_MEMBER_MS_MAX : upgradeMsMax;
-      const timer = setTimeout(() => sending.destroy(new Error(`no answer within ${ms} ms`)), ms);
+    whenConnected(sending, stepMs, () => {
+      const ms = Math.max(stepMs, upgradeMsMax);
+      const timer = setTimeout(
+        () => sending.destroy(new BusyError(`no answer within ${ms} ms`)),
+        ms,
+      );
       sending.once("close", () => clearTimeout(timer)).end();
     });
     return new Promise((resolve) => {

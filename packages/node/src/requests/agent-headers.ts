@@ -6,6 +6,8 @@ export const ASKS_OTHERS_HEADER = "caucus-asks-others";
 export const RETRY_FOR_HEADER = "caucus-retry-for-ms";
 /** In the refusal of such a request: the cause lies with this member, which is new, removed, paused or behind. */
 export const TRY_ANOTHER_HEADER = "caucus-try-another";
+/** The value of that header, in the refusal of any request, if the member has certainly not executed it. */
+export const NOT_APPLIED_HERE = "not-applied";
 /** In an answer with status 500 that is the client's fault, as Consul gives for an invalid session. */
 export const CLIENT_FAULT_HEADER = "caucus-client-fault";
 

@@ -13,6 +13,8 @@ const USERS_MAX = 10_000;
 const FRESH_MS = 10_000;
 /** After a question that no member has answered, known users are not kept waiting for this long. */
 const REST_MS = 2_000;
+/** A known user waits no longer for busy members, although the question goes on. */
+const ANSWER_MS_MAX = 6_000;
 
 export interface GrantsAnswer {
   readonly grants: Grants;
@@ -118,10 +120,19 @@ export class KnownUsers {
     const known = found?.cluster === this.#link.rights.cluster ? found : undefined;
     if (known === undefined) return await this.#ask(key, ask);
     if (this.#isFresh(known) || this.#isCutOff() || nowMs < this.#restUntilMs) return known;
-    return await this.#ask(key, ask).catch((thrown: unknown) => {
+    const late = Promise.withResolvers<Known>();
+    const cancel = this.#timers.after(ANSWER_MS_MAX, () => {
+      this.#restUntilMs = this.#timers.nowMs() + REST_MS;
+      late.resolve(known);
+    });
+    try {
+      return await Promise.race([this.#ask(key, ask), late.promise]);
+    } catch (thrown) {
       if (isRefusal(thrown)) throw thrown;
       return known;
-    });
+    } finally {
+      cancel();
+    }
   }
 
   #isFresh({ askedMs, cluster, rightsVersion }: Known): boolean {

@@ -1,7 +1,7 @@
 /** Turns errors into problems (RFC 9457), and sends them. */
 import { PROBLEM_TYPE, type ProblemBody } from "@caucus/api";
 import { CaucusError, isErrorReason, type Logger, withoutSecrets } from "@caucus/base";
-import { ASKS_OTHERS_HEADER, TRY_ANOTHER_HEADER } from "@caucus/node";
+import { ASKS_OTHERS_HEADER, NOT_APPLIED_HERE, TRY_ANOTHER_HEADER } from "@caucus/node";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import {
   ERROR_TO_STATUS,
@@ -110,7 +110,9 @@ export function noteFailure(
     reply.header("www-authenticate", `Bearer realm="caucus"${cause}`);
   }
   if (isOfEncoding(thrown)) reply.header("accept-encoding", "identity");
-  if (error.code === "unavailable" && ASKS_OTHERS_HEADER in request.headers)
+  if (error.code === "unavailable" && error.outcome === "not_applied")
+    reply.header(TRY_ANOTHER_HEADER, NOT_APPLIED_HERE);
+  else if (error.code === "unavailable" && ASKS_OTHERS_HEADER in request.headers)
     reply.header(TRY_ANOTHER_HEADER, "true");
   const retryAfter = retryAfterOf(error);
   if (retryAfter !== undefined) reply.header("retry-after", String(retryAfter));
