@@ -191,6 +191,7 @@ export {
   readRegistryHead,
   readRegistryNode,
 } from "./core/registry/registry-records.ts";
+export { isExpiredRemoval, readOldestRemoval } from "./core/registry/removal-records.ts";
 export {
   checksProblem,
   INTERVAL_MS_MIN,
@@ -347,6 +348,7 @@ export {
   type RegistryEvent,
   type RegistryHead,
   type RegistryNode,
+  type Removal,
   type ServiceName,
   spellingOf,
   worstOf,

@@ -4,7 +4,6 @@ import { encodeUtf8, latin1 } from "@caucus/base";
 import * as fc from "fast-check";
 import { HEAD_KEY, readInstance, readServiceName } from "../src/core/registry/registry-records.ts";
 import {
-  type Check,
   checkRecord,
   FEED_PAGE,
   FEED_START,
@@ -20,39 +19,8 @@ import {
 } from "../src/index.ts";
 import { REGISTRY_ROW_BOUNDS } from "../src/model/key-layout.ts";
 import { HEAD_RECORD } from "../src/wire/registry-codec.ts";
+import { claim, deregister, register, ttl } from "./registry-commands.ts";
 import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
-
-function ttl(id: string, more: Partial<Check> = {}): Check {
-  return {
-    ...{ id, name: id, notes: "", type: "ttl", target: "", intervalMs: 1_000, timeoutMs: 0 },
-    ...{ method: "", headers: [], body: "", usesTls: false, skipsVerification: false },
-    ...{ serverName: "", successesToPass: 0, failuresToWarn: 0, failuresToFail: 0 },
-    ...{ removeAfterMs: 0, status: "critical", output: "", ...more },
-  };
-}
-
-function register(node: string, id: string, service: string, more: Partial<Registration> = {}) {
-  const registration = {
-    ...{ id, service, address: "", port: 80, tags: [], meta: [], taggedAddresses: [], checks: [] },
-    ...{ passingWeight: 1, warningWeight: 1, allowsTagOverride: false, isDeclared: false, ...more },
-  };
-  return {
-    kind: "register-instance",
-    node,
-    registration,
-    replaces: "",
-    keepsChecks: false,
-  } as const;
-}
-
-function deregister(node: string, id: string, service: string): RegistryCommand {
-  return { kind: "deregister-instance", node, id, service, reason: "done" };
-}
-
-function claim(name: string, ifVersion = 0, owner = "", session = "s"): RegistryCommand {
-  const definition = { name, address: "10.0.0.1", meta: [], gossipName: name, session, owner };
-  return { kind: "claim-node", definition, ifVersion };
-}
 
 function registry(...commands: RegistryCommand[]) {
   const secured = new SecuredState(9);

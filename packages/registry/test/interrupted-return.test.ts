@@ -92,3 +92,24 @@ test("V30: a registration that is refused for good is given up, and the rest ret
   assert.deepEqual(held(world), [node, web, undefined]);
   assert.match(world.warned.join(), /can't be restored.*it is full/);
 });
+
+for (const level of [15, 16])
+  test(`V30: at level ${level}, a maintenance outlasts a failed write beside a refused one`, async () => {
+    const world = new SmallWorld(level);
+    const declared = ["alpha", "beta"].map((service) =>
+      newRegistration({ service, isDeclared: true }),
+    );
+    let failures = 0;
+    world.beforeWrite = (_node, command) => {
+      const id = command.kind === "register-instance" && command.registration.id;
+      if (id === "alpha") throw new CaucusError("permission_denied", "not alpha");
+      if (id === "beta" && failures-- > 0) throw new CaucusError("unavailable", "no member");
+    };
+    const own = world.writes(world.start("a1", declared));
+    await world.pass(100);
+    await world.finish(own.setMaintenance({ id: "beta" }, "repairs"));
+    failures = 1;
+    remove(world);
+    await world.pass(20_000);
+    assert.equal(world.leader.catalog().instance("a1", "beta")?.maintenance, "repairs");
+  });

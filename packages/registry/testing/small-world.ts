@@ -9,8 +9,11 @@ import {
   type Pairs,
   PendingState,
   type Registration,
+  type RegistryCommand,
   readFeedPage,
+  readOldestRemoval,
   readRegistryHead,
+  STATE_LEVEL,
 } from "@caucus/kv";
 import type { Rumour } from "../src/core/presence/suspicions.ts";
 import type { ClusterLink, Probe, Timers } from "../src/driver/ports.ts";
@@ -26,10 +29,12 @@ export class SmallWorld {
   /** What the nodes have logged as warnings. */
   readonly warned: string[] = [];
   probe: Probe = async () => ({ status: "passing", output: "" });
-  /** Runs before each write of a node, and may fail it. */
-  beforeWrite: (node: string) => void = () => {};
+  /** Runs before each write at a node that the state level allows, and may fail it. */
+  beforeWrite: (node: string, command: RegistryCommand, by: "node" | "client") => void = () => {};
   /** How long a page takes to reach a node's copy. */
   feedDelayMs = 0;
+  /** The cluster's date when the world began. */
+  dateMs = 1e12;
   term = 1;
   entries = 0;
   #nowMs = 0;
@@ -59,7 +64,11 @@ export class SmallWorld {
   }
 
   write(command: Command): number {
-    const outcome = applyEnvelope(this.state, encodeEnvelope({ command, session: undefined }));
+    const stamps = { dateMs: this.dateMs + Math.floor(this.#nowMs) };
+    const outcome = applyEnvelope(
+      this.state,
+      encodeEnvelope({ command, session: undefined, ...stamps }),
+    );
     if (outcome.kind === "applied" && outcome.result.kind === "refused")
       throw new CaucusError("invalid_argument", outcome.result.message);
     assert.ok(
@@ -79,7 +88,12 @@ export class SmallWorld {
   ): Registry {
     this.rumours.set(name, { name, state: "live", failing: "" });
     const leadership = {
-      ...{ term: () => this.term, stateLevel: () => this.#level, dateMs: () => 1e12 + this.#nowMs },
+      ...{
+        term: () => this.term,
+        stateLevel: () => this.#level,
+        dateMs: () => this.dateMs + this.#nowMs,
+      },
+      oldestRemoval: () => readOldestRemoval(this.state),
       write: async (command: Command) => this.write(command),
       onRenewals: (hear: (nodes: readonly string[]) => void) => {
         this.#hear = hear;
@@ -110,7 +124,7 @@ export class SmallWorld {
 
   /** What a client with all rights can do at the node. */
   writes(node: Registry): ReturnType<Registry["writes"]> {
-    const { write } = this.#link(node.nodeName);
+    const { write } = this.#link(node.nodeName, "client");
     return node.writes({ require: async () => {}, rights: async () => () => true, write });
   }
 
@@ -143,7 +157,7 @@ export class SmallWorld {
     return await call;
   }
 
-  #link(name: string): ClusterLink {
+  #link(name: string, by: "node" | "client" = "node"): ClusterLink {
     const reach = (): number => {
       if (this.cutOff.has(name)) throw new CaucusError("unavailable", "no member");
       return readRegistryHead(this.state).index;
@@ -162,7 +176,9 @@ export class SmallWorld {
       },
       write: async (command) => {
         reach();
-        this.beforeWrite(name);
+        if (command.kind === "restore-node" && this.#level < STATE_LEVEL.recordedRemovals)
+          throw new CaucusError("conflict", "it needs a higher level", { reason: "state_level" });
+        this.beforeWrite(name, command, by);
         return this.write(command);
       },
       latestIndex: async () => reach(),

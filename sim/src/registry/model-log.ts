@@ -7,13 +7,12 @@ import {
   applyEnvelope,
   type Command,
   encodeEnvelope,
-  KNOWN_STATE_LEVEL,
   PendingState,
   type RegistryCommand,
   readRegistryHead,
 } from "@caucus/kv";
 import { packRows, SharedFeed } from "@caucus/registry";
-import { MEMBERS, type RegistryWorld } from "./registry-world.ts";
+import { DATE_ORIGIN_MS, MEMBERS, type RegistryWorld } from "./registry-world.ts";
 
 export class Replica {
   readonly state: PendingState = new PendingState({ get: () => undefined, scan: () => [] });
@@ -23,9 +22,9 @@ export class Replica {
   #busyUntilMs = 0;
   #waiting: (() => void)[] = [];
 
-  constructor() {
-    this.apply({ kind: "report-state-level", level: KNOWN_STATE_LEVEL, members: ["a"] });
-    this.apply({ kind: "raise-state-level", level: KNOWN_STATE_LEVEL, members: ["a"] });
+  constructor(level: number) {
+    this.apply({ kind: "report-state-level", level, members: ["a"] });
+    this.apply({ kind: "raise-state-level", level, members: ["a"] });
   }
 
   get index(): number {
@@ -33,16 +32,19 @@ export class Replica {
   }
 
   /** Returns whether the command was executed. */
-  apply(command: Command): boolean {
-    const outcome = applyEnvelope(this.state, encodeEnvelope({ command, session: undefined }));
+  apply(command: Command, dateMs = 0): boolean {
+    const outcome = applyEnvelope(
+      this.state,
+      encodeEnvelope({ command, session: undefined, dateMs }),
+    );
     assert(outcome.kind === "applied", "a replica knows every command");
     for (const wake of this.#waiting.splice(0)) wake();
     return outcome.result.kind !== "refused";
   }
 
-  receive(command: Command, { scheduler }: RegistryWorld): void {
+  receive(command: Command, dateMs: number, { scheduler }: RegistryWorld): void {
     this.#busyUntilMs = Math.max(this.#busyUntilMs + 0.01, scheduler.nowMs + this.lagMs);
-    scheduler.after(this.#busyUntilMs - scheduler.nowMs, () => this.apply(command));
+    scheduler.after(this.#busyUntilMs - scheduler.nowMs, () => this.apply(command, dateMs));
   }
 
   onNext(wake: () => void): void {
@@ -52,8 +54,8 @@ export class Replica {
 
 export class ModelLog {
   /** Has every committed entry at once. */
-  readonly truth: Replica = new Replica();
-  readonly replicas: readonly Replica[] = Array.from({ length: MEMBERS }, () => new Replica());
+  readonly truth: Replica;
+  readonly replicas: readonly Replica[];
   /** The number of the member that leads; undefined without a quorum. */
   leader: number | undefined = 0;
   term = 1;
@@ -65,6 +67,8 @@ export class ModelLog {
   constructor(world: RegistryWorld, changed: (command: RegistryCommand) => void) {
     this.#world = world;
     this.#changed = changed;
+    this.truth = new Replica(world.stateLevel);
+    this.replicas = Array.from({ length: MEMBERS }, () => new Replica(world.stateLevel));
   }
 
   elect(leader: number | undefined): void {
@@ -75,13 +79,14 @@ export class ModelLog {
 
   /** Returns the index after it; undefined if it was refused. */
   commit(command: RegistryCommand): number | undefined {
-    const { trace } = this.#world;
+    const { scheduler, trace } = this.#world;
+    const dateMs = DATE_ORIGIN_MS + Math.floor(scheduler.nowMs);
     const before = this.truth.index;
-    const isExecuted = this.truth.apply(command);
+    const isExecuted = this.truth.apply(command, dateMs);
     const { index } = this.truth;
     trace.record("commit", 0, ++this.entries, index, trace.readable ? JSON.stringify(command) : "");
     if (index > before) this.#changed(command);
-    for (const replica of this.replicas) replica.receive(command, this.#world);
+    for (const replica of this.replicas) replica.receive(command, dateMs, this.#world);
     return isExecuted ? index : undefined;
   }
 }

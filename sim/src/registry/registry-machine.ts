@@ -1,5 +1,6 @@
 /** A machine with the real registry of a node, and the health of the services that run beside it. */
 import { silentLogger } from "@caucus/base";
+import { type RegistryCommand, readOldestRemoval, STATE_LEVEL } from "@caucus/kv";
 import {
   type Leadership,
   metaOfFacts,
@@ -10,12 +11,11 @@ import {
   type Rumour,
 } from "@caucus/registry";
 import type { ModelLog } from "./model-log.ts";
-import { MEMBERS, NAMESAKE, type RegistryWorld } from "./registry-world.ts";
+import { DATE_ORIGIN_MS, MEMBERS, NAMESAKE, type RegistryWorld } from "./registry-world.ts";
 import { virtualLink } from "./virtual-link.ts";
 
 /** After this silence, gossip calls a node dead. */
 const GOSSIP_MS = 4_000;
-const DATE_ORIGIN_MS = 1e12;
 /** The machines from this number on are agents that don't gossip. */
 const FIRST_OF_FLEET = 6;
 const NO_GOSSIP = metaOfFacts({ version: "0.6.0" });
@@ -100,6 +100,7 @@ export class RegistryMachine {
     const leadership: Leadership = {
       term: () => (site.log.leader === number ? site.log.term : undefined),
       dateMs: () => DATE_ORIGIN_MS + Math.floor(scheduler.nowMs),
+      oldestRemoval: () => readOldestRemoval(site.log.truth.state),
       write(command) {
         site.decided(site.machines[number] as RegistryMachine, command);
         return link.write(command);
@@ -121,7 +122,8 @@ export class RegistryMachine {
         gossipName: name,
         session: String(life),
       },
-      ...{ declared: () => declared, link, logger: silentLogger },
+      ...{ declared: () => declared, logger: silentLogger },
+      link: { ...link, write: (command) => link.write(this.#ofOwnToken(command)) },
       leadership: member === undefined ? undefined : leadership,
       timers: { after, nowMs: () => scheduler.nowMs, random: () => dice.next() },
       probe: ({ id }) =>
@@ -193,6 +195,19 @@ export class RegistryMachine {
   stall(ms: number): void {
     this.#stalledUntilMs = this.#world.scheduler.nowMs + ms;
     this.stalledMs += ms;
+  }
+
+  /** V33: from level 16 on, the node's own token names nothing that a client has registered. */
+  #ofOwnToken(command: RegistryCommand): RegistryCommand {
+    const { counters, report, stateLevel } = this.#world;
+    const isOfClient =
+      command.kind === "set-maintenance" ||
+      (command.kind === "register-instance" && !command.registration.isDeclared);
+    if (isOfClient && stateLevel < STATE_LEVEL.recordedRemovals)
+      counters.add("restored from memory");
+    else if (isOfClient)
+      report("returns are whole", `${this.name} has written a client's ${command.kind}`);
+    return command;
   }
 
   #eventsOf(life: number): RegistryProcess["after"] {

@@ -127,6 +127,38 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     registry("driver/own-node", "node.address !== address &&", "false &&"),
   ),
   mutant(
+    "removal is not recorded",
+    kv("core/registry/node-commands", "if (mayReturn &&", "if (false &&"),
+  ),
+  mutant(
+    "returning instance loses its maintenance",
+    kv(
+      "core/registry/node-commands",
+      "decode(value), createIndex: 0",
+      "decode(value), maintenance: undefined, createIndex: 0",
+    ),
+  ),
+  mutant(
+    "namesake gets what a removal took",
+    kv("core/registry/removal-records", "node.address !== claimed.address", "false"),
+  ),
+  mutant(
+    "dead node that was removed returns with its instances",
+    kv("core/registry/removal-records", 'node.state === "up"', "true"),
+  ),
+  mutant(
+    "record of a removal keeps its instances",
+    kv("core/registry/removal-records", "state.delete(key);", ";"),
+  ),
+  mutant(
+    "removed node asks for nothing back",
+    registry("driver/own-node", "if (ifVersion === 0)", "if (false)"),
+  ),
+  mutant(
+    "node waits for state level 16",
+    registry("driver/own-node", 'reason !== "state_level" &&', ""),
+  ),
+  mutant(
     "gossip takes out the last instances",
     registry("core/presence/suspicions", "trusted.length === 0 ? healthy : trusted", "trusted"),
   ),

@@ -69,6 +69,11 @@ export class RegistryNemesis {
       },
       "cut off": (machine) => (machine.number < MEMBERS ? undefined : cutting([machine])),
       namesake: (machine) => (machine.number < MEMBERS ? undefined : machine.startNamesake()),
+      removal: ({ name }) => {
+        if (log.leader === undefined) return undefined;
+        log.commit({ kind: "remove-node", node: name, ifVersion: 0, reason: "" });
+        return () => {};
+      },
       "mass silence": () => cutting(machines.slice(MEMBERS)),
       "quorum lost": (_machine, forMs) => {
         if (forMs > 40_000) return undefined;

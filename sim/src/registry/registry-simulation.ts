@@ -3,7 +3,13 @@
  * outage of all members. Nodes use promises, so a turn of the real event loop follows each event.
  */
 import { setImmediate } from "node:timers/promises";
-import { type RegistryCommand, readRegistryEvent, readRegistryNode } from "@caucus/kv";
+import {
+  KNOWN_STATE_LEVEL,
+  type RegistryCommand,
+  readRegistryEvent,
+  readRegistryNode,
+  STATE_LEVEL,
+} from "@caucus/kv";
 import { factsOf } from "@caucus/registry";
 import { Counters } from "../kernel/counters.ts";
 import { Dice } from "../kernel/dice.ts";
@@ -16,6 +22,7 @@ import { FairVerdicts } from "./checkers/fair-verdicts.ts";
 import { checkGossipOnlyTakes } from "./checkers/gossip-only-takes.ts";
 import { NamesStay } from "./checkers/names-stay.ts";
 import { NoLateEffect } from "./checkers/no-late-effect.ts";
+import { ReturnsAreWhole } from "./checkers/returns-are-whole.ts";
 import { ModelLog } from "./model-log.ts";
 import { PROBE_EVERY_MS, RegistryClients } from "./registry-clients.ts";
 import { REGISTRY_FLOORS } from "./registry-floors.ts";
@@ -43,6 +50,7 @@ class RegistrySimulation implements Site {
   readonly #verdicts = new FairVerdicts(this.#reportOf("fair verdicts"));
   readonly #late = new NoLateEffect(this.#reportOf("no late effect"));
   readonly #names = new NamesStay(this.#reportOf("names stay"));
+  readonly #returns = new ReturnsAreWhole(this.#reportOf("returns are whole"));
   #violation: Violation | undefined;
   #index = 1;
 
@@ -51,6 +59,7 @@ class RegistrySimulation implements Site {
     const dice = new Dice(seed, "world");
     this.#world = {
       ...{ scheduler, dice, flakiness: 0, counters: new Counters(REGISTRY_FLOORS) },
+      stateLevel: seed % 4 === 0 ? STATE_LEVEL.recordedRemovals - 1 : KNOWN_STATE_LEVEL,
       trace: new Trace(() => scheduler.nowMs, print),
       report: (property, message) => {
         this.#violation ??= { property, message };
@@ -146,8 +155,11 @@ class RegistrySimulation implements Site {
     );
     this.#index = index;
     this.#copies.committed(state);
-    const name = command.kind === "claim-node" ? command.definition.name : command.node;
+    const name = "definition" in command ? command.definition.name : command.node;
     this.#names.committed(name, readRegistryNode(state, name));
+    const isRecorded = this.#world.stateLevel >= STATE_LEVEL.recordedRemovals;
+    if (isRecorded && this.#returns.committed(name, state))
+      this.#world.counters.add("returned from its record");
     this.#late.executed(command, (node, id) =>
       events.some((event) => event?.node === node && event.id === id),
     );

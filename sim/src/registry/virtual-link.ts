@@ -1,6 +1,6 @@
 /** The calls of one process to the members, over a network that loses and delays them. */
 import { CaucusError } from "@caucus/base";
-import { FEED_PAGE, type FeedCursor, type FeedPage, readFeedPage } from "@caucus/kv";
+import { FEED_PAGE, type FeedCursor, type FeedPage, readFeedPage, STATE_LEVEL } from "@caucus/kv";
 import { type ClusterLink, unpacked } from "@caucus/registry";
 import type { ModelLog, Replica } from "./model-log.ts";
 import { MEMBERS, type RegistryWorld } from "./registry-world.ts";
@@ -66,14 +66,16 @@ export function virtualLink(parts: LinkParts): ClusterLink {
         } else read();
       }),
     write: (command) =>
-      call(
-        CALL_MS_MAX,
-        (answer) => {
-          const index = log.leader === undefined ? undefined : log.commit(command);
-          if (index !== undefined) answer(index);
-        },
-        true,
-      ),
+      command.kind === "restore-node" && world.stateLevel < STATE_LEVEL.recordedRemovals
+        ? Promise.reject(new CaucusError("conflict", "it is too new", { reason: "state_level" }))
+        : call(
+            CALL_MS_MAX,
+            (answer) => {
+              const index = log.leader === undefined ? undefined : log.commit(command);
+              if (index !== undefined) answer(index);
+            },
+            true,
+          ),
     renew: (node) => call(CALL_MS_MAX, (answer) => hear(node) && answer(log.truth.index)),
     latestIndex: () =>
       call(CALL_MS_MAX, (answer) => log.leader !== undefined && answer(log.truth.index)),

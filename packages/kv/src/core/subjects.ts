@@ -86,6 +86,7 @@ type KindWithoutSubjects =
   | "set-placement"
   | "set-hand-over"
   | "set-maintenance"
+  | "restore-node"
   | "create-consul-session"
   | "consul-txn"
   | "delete-range"
@@ -143,7 +144,10 @@ type Checks = readonly { readonly id: string }[];
 /** K128: the checks that the command may remove, replace or make critical. */
 function endangeredChecks(
   state: PointReader,
-  command: Exclude<RegistryCommand, { kind: "claim-node" | "remove-node" | "set-maintenance" }>,
+  command: Exclude<
+    RegistryCommand,
+    { kind: "claim-node" | "restore-node" | "remove-node" | "set-maintenance" }
+  >,
 ): Checks {
   const checksOf = (id: string): Checks =>
     readInstance(state, foldCase(command.node), id)?.checks ?? [];

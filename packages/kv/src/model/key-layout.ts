@@ -18,7 +18,7 @@
  * | `n` | label, 8 bytes big-endian | address of a node |
  * | `p` | lease, 8 bytes big-endian, and the name of a lock | PlaceRecord |
  * | `q` | the name of a lock | QueueRecord |
- * | `r` | a table, 1 byte, and a name | the registry's head, an event, an instance, a node, a service's name or a check's id |
+ * | `r` | a table, 1 byte, and a name | the registry's head, an event, an instance, a node, a service's name, a check's id, or what a removal took |
  * | `s` | session, 8 bytes big-endian | SessionRecord |
  * | `v` | the user's key, escaped, and a revision, 8 bytes big-endian | the record that this revision replaced or deleted |
  * | `w` | the user's key | the replicated time at which its lock delay ends |
@@ -372,7 +372,18 @@ export function holdingsKey(user: string): Uint8Array {
   return prefixedKey(HOLDINGS, encodeUtf8(user));
 }
 
-const REGISTRY_TABLES = ["head", "event", "node", "instance", "name", "check"] as const;
+const REGISTRY_TABLES = [
+  "head",
+  "event",
+  "node",
+  "instance",
+  "name",
+  "check",
+  "removal",
+  "removedInstance",
+  "removalOrder",
+  "removalBytes",
+] as const;
 type RegistryTable = (typeof REGISTRY_TABLES)[number];
 
 /** Bounds of what a copy of the registry holds: nodes, instances and names. */
@@ -383,6 +394,11 @@ export const REGISTRY_ROW_BOUNDS: KeyBounds = {
 
 export function registryKey(table: RegistryTable, name: string): Uint8Array {
   return prefixedKey(REGISTRY, prefixedKey(REGISTRY_TABLES.indexOf(table), encodeUtf8(name)));
+}
+
+/** The key with the same name in another table. */
+export function registryKeyIn(table: RegistryTable, stateKey: Uint8Array): Uint8Array {
+  return prefixedKey(REGISTRY, prefixedKey(REGISTRY_TABLES.indexOf(table), stateKey.subarray(2)));
 }
 
 export function parseRegistryKey(stateKey: Uint8Array): { table: RegistryTable; rest: Uint8Array } {

@@ -10,6 +10,7 @@ export type RegistryCommand =
   | SetMaintenance
   | SetCheck
   | ClaimNode
+  | RestoreNode
   | MarkNode
   | RemoveNode
   | ReportChecks
@@ -61,6 +62,15 @@ export interface ClaimNode {
   readonly ifVersion: number;
 }
 
+/**
+ * Since state level 16: the claim to a name that no node has. If the state has recorded the removal of
+ * this very node, it returns with all that it had. The command itself names none of that.
+ */
+export interface RestoreNode {
+  readonly kind: "restore-node";
+  readonly definition: NodeDefinition;
+}
+
 /** Consul's `catalog/register`, since state level 10. All of it takes effect, or nothing. */
 export interface RegisterEntry {
   readonly kind: "register-entry";
@@ -83,7 +93,10 @@ export interface MarkNode {
   readonly silentMs: number;
 }
 
-/** Removes a node with its instances. */
+/**
+ * Removes a node with its instances. From state level 16 on, the state records them, unless the node
+ * leaves by itself. For a node that is gone, `ifVersion` names the record that is to be forgotten.
+ */
 export interface RemoveNode {
   readonly kind: "remove-node";
   readonly node: string;

@@ -137,11 +137,21 @@ export interface RegistryNode extends NodeDefinition {
   readonly checks: readonly Check[];
   readonly maintenance: string | undefined;
   readonly instances: number;
+  /** A node that returns from the record of its removal keeps it. */
   readonly createIndex: number;
   /** Of the last change that consumers can see. A restart is none. */
   readonly modifyIndex: number;
   /** The index of the last change of the node itself, seen or not. Conditions name it. */
   readonly version: number;
+}
+
+/** A node as it was at its removal, since state level 16. Its instances are rows of their own. */
+export interface Removal {
+  readonly node: RegistryNode;
+  /** The cluster's date. */
+  readonly atMs: number;
+  /** What it counts, with its instances, towards the limit of all such records. */
+  readonly bytes: number;
 }
 
 /** Lets the index of a service rise when an instance leaves it. */

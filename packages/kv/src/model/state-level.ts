@@ -81,7 +81,7 @@ export const STATE_LEVEL = {
   lastingDenials: 15,
   /** Also 0.10.0: the event of a check that was set names its status. */
   statusInEvents: 15,
-  /** 0.11.0: the state records what the removal of a node took, which that node may restore. */
+  /** 0.11.0: the state records what the removal of a node took, which that node may restore (K200 to K202). */
   recordedRemovals: 16,
   /** Also 0.11.0: a change of a quota can keep one of its limits. */
   keptLimits: 16,

@@ -16,6 +16,7 @@ import {
   type RegistryEvent,
   type RegistryHead,
   type RegistryNode,
+  type Removal,
   type ServiceName,
   type TaggedAddress,
 } from "../model/registry-record.ts";
@@ -145,20 +146,34 @@ export const INSTANCE_RECORD: RecordCodec<Instance> = recordCodec(
   }),
 );
 
+const REGISTRY_NODE = struct<RegistryNode>({
+  ...OF_NODE,
+  state: oneOf("state", NODE_STATES),
+  downAtMs: VARINT,
+  silentMs: VARINT,
+  checks: CHECKS,
+  maintenance: optional(TEXT),
+  instances: VARINT,
+  createIndex: VARINT,
+  modifyIndex: VARINT,
+  version: VARINT,
+});
 export const REGISTRY_NODE_RECORD: RecordCodec<RegistryNode> = recordCodec(
   'state record "node of the registry"',
-  struct<RegistryNode>({
-    ...OF_NODE,
-    state: oneOf("state", NODE_STATES),
-    downAtMs: VARINT,
-    silentMs: VARINT,
-    checks: CHECKS,
-    maintenance: optional(TEXT),
-    instances: VARINT,
-    createIndex: VARINT,
-    modifyIndex: VARINT,
-    version: VARINT,
-  }),
+  REGISTRY_NODE,
+);
+
+export const REMOVAL_RECORD: RecordCodec<Removal> = recordCodec(
+  'state record "removal"',
+  struct<Removal>({ node: REGISTRY_NODE, atMs: VARINT, bytes: VARINT }),
+);
+export const REMOVAL_ORDER_RECORD: RecordCodec<string> = recordCodec(
+  'state record "order of removals"',
+  TEXT,
+);
+export const REMOVAL_BYTES_RECORD: RecordCodec<number> = recordCodec(
+  'state record "bytes of removals"',
+  VARINT,
 );
 
 export const NAME_RECORD: RecordCodec<ServiceName> = recordCodec(

@@ -77,7 +77,7 @@ export class AttachedChecks {
   }
 
   /** Rejects if a write is refused, after all others have been tried. */
-  async mend(write: (command: RegistryCommand) => Promise<void>): Promise<void> {
+  async mend(write: (command: RegistryCommand) => Promise<unknown>): Promise<void> {
     const all = this.#parts.attachedChecks?.() ?? NONE;
     const { origin } = this.#parts.follower;
     const isTidy = this.#tidied?.all === all && this.#tidied.origin === origin;
@@ -92,7 +92,7 @@ export class AttachedChecks {
 
   async #attach(
     attached: AttachedCheck,
-    write: (command: RegistryCommand) => Promise<void>,
+    write: (command: RegistryCommand) => Promise<unknown>,
   ): Promise<void> {
     const life = this.#dueLifeOf(attached);
     const instance = this.#parts.follower.catalog.instance(this.#node, attached.instance);

@@ -18,6 +18,7 @@ import { CheckRunner } from "./check-runner.ts";
 import type { Follower } from "./follower.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Probe, Timers, Witness } from "./ports.ts";
+import { writeAs } from "./write-as.ts";
 
 const RETRY_MS = 500;
 const LOOK_EVERY_MS = 2_000;
@@ -179,14 +180,16 @@ export class OwnChecks {
 
   /** Sends one report, and begins the next if more is due. */
   async #report(): Promise<void> {
-    const { follower, link, logger, name, pauses } = this.#parts;
+    const { link, logger, name, pauses } = this.#parts;
     // Changes of one turn go together.
     await Promise.resolve();
     const reports = this.#takeDue();
     let isRecorded = reports.length === 0;
     try {
-      isRecorded ||= await follower.reach(
-        await link.write({ kind: "report-checks", node: name, reports }),
+      isRecorded ||= await writeAs(
+        link,
+        { kind: "report-checks", node: name, reports },
+        this.#parts,
       );
     } catch (thrown) {
       logger.debug(`the results of checks can't be recorded: ${CaucusError.from(thrown).message}`);

@@ -24,8 +24,8 @@ import {
   isRegistered,
   needsNewestLevel,
   registering,
-  warnIfUnserved,
 } from "./registry-writes.ts";
+import { writeAs } from "./write-as.ts";
 
 /** A node is cut off when it has not been level with its leader for so many renewals. */
 const CONTACT_RENEWALS = 2.5;
@@ -132,9 +132,21 @@ export class OwnNode {
     if (this.record === undefined || this.#attached.isDue) this.#wake();
   }
 
-  /** After a leave, the node is not in the registry until this is called. */
-  set hasLeft(hasLeft: boolean) {
-    this.#hasLeft = hasLeft;
+  /** A client removes this node through the node itself, which then stays out until `rejoin`. */
+  async leave(remove: () => Promise<unknown>): Promise<void> {
+    const farewell = this.farewell(true);
+    this.#hasLeft = true;
+    await remove().catch((thrown: unknown) => {
+      this.rejoin();
+      throw thrown;
+    });
+    // K200: the state has taken that for any removal, and would give the instances back.
+    // The client's own write has succeeded, whatever becomes of this one.
+    if (farewell !== undefined) await this.#parts.link.write(farewell).catch(() => {});
+  }
+
+  rejoin(): void {
+    this.#hasLeft = false;
     this.#wake();
   }
 
@@ -198,18 +210,13 @@ export class OwnNode {
 
   /** Makes the registry have this node, what its settings declare, and what it lost with its record. */
   async mend(): Promise<undefined> {
-    const { currentMeta, definition: first, follower } = this.#parts;
+    const { currentMeta, definition: first, follower, link } = this.#parts;
     const definition = { ...first, meta: currentMeta?.() ?? first.meta };
     if (!follower.catalog.isLoaded || this.#hasLeft || this.rivalry !== undefined) return;
     // Another process that had the name meanwhile has removed what only this one declares.
     if (this.record === undefined) this.#done = undefined;
-    if (
-      this.record === undefined ||
-      factsTextOf(this.record.meta) !== factsTextOf(definition.meta)
-    ) {
-      const ifVersion = follower.catalog.node(definition.name)?.version ?? 0;
-      await this.#write({ kind: "claim-node", definition, ifVersion });
-    }
+    if (this.record === undefined || factsTextOf(this.record.meta) !== factsTextOf(definition.meta))
+      await this.#claim(definition);
     if (this.record === undefined) return;
     await this.#declare(this.record)
       .then(
@@ -220,7 +227,25 @@ export class OwnNode {
           throw thrown;
         },
       )
-      .finally(() => this.#attached.mend((command) => this.#write(command)));
+      .finally(() => this.#attached.mend((command) => writeAs(link, command, this.#parts)));
+  }
+
+  /** V33: a node that is missing asks the state for what its removal took. */
+  async #claim(definition: NodeDefinition): Promise<void> {
+    const { follower, link } = this.#parts;
+    const ifVersion = follower.catalog.node(definition.name)?.version ?? 0;
+    if (ifVersion === 0) {
+      try {
+        await writeAs(link, { kind: "restore-node", definition }, this.#parts);
+        return;
+      } catch (thrown) {
+        // A member of a release without that command can't even decode it.
+        const { code, reason } = CaucusError.from(thrown);
+        if (reason !== "state_level" && code !== "invalid_argument") throw thrown;
+        this.registrations.allowOwnToken();
+      }
+    }
+    await writeAs(link, { kind: "claim-node", definition, ifVersion }, this.#parts);
   }
 
   /** Each is registered once, so that a deregistration lasts until the next start. */
@@ -250,16 +275,20 @@ export class OwnNode {
     const outcomes = await Promise.allSettled(
       commands.map(async ([declaring, registration]) => {
         const command = this.registrations.withLastResults(declaring);
-        await this.#write(command).catch((thrown) => this.#writeOlderForm(command, thrown));
+        await writeAs(this.#parts.link, command, this.#parts).catch((thrown) =>
+          this.#writeOlderForm(command, thrown),
+        );
         if (registration !== undefined) registrations.add(registration);
       }),
     );
-    const failed = outcomes.find((outcome) => outcome.status === "rejected");
+    const failures = outcomes.flatMap((each) => (each.status === "rejected" ? [each.reason] : []));
+    // V30: this ends in a lasting refusal only if no write is worth trying again soon.
+    const passing = failures.find((failure) => !isLastingRefusal(failure));
     await this.#markMissing(
       checks.some((each) => !registrations.has(each)),
-      failed?.reason,
-    );
-    if (failed !== undefined) throw failed.reason;
+      failures[0],
+    ).catch((thrown: unknown) => Promise.reject(passing ?? thrown));
+    if (failures.length > 0) throw passing ?? failures[0];
     if (commands.length === 0) this.#tidied = declared;
   }
 
@@ -305,20 +334,15 @@ export class OwnNode {
    */
   async #markMissing(isCheckMissing: boolean, failure: unknown): Promise<void> {
     if (this.record === undefined) return;
+    const { link } = this.#parts;
     const { checks, maintenance, name: node } = this.record;
     const command = { kind: "set-maintenance", node, id: "", service: "" } as const;
     if (!isCheckMissing && maintenance === TOO_MANY_CHECKS)
-      await this.#write({ ...command, reason: undefined });
+      await writeAs(link, { ...command, reason: undefined }, this.#parts);
     if (!isCheckMissing || maintenance !== undefined || checks.length < REGISTRY_LIMITS.checks)
       return;
     if (CaucusError.from(failure).code === "invalid_argument")
-      await this.#write({ ...command, reason: TOO_MANY_CHECKS });
-  }
-
-  async #write(command: RegistryCommand): Promise<void> {
-    const { follower, link, logger } = this.#parts;
-    await follower.reach(await link.write(command));
-    warnIfUnserved(command, logger);
+      await writeAs(link, { ...command, reason: TOO_MANY_CHECKS }, this.#parts);
   }
 
   /** Service files with `host:port` as an address must go on working below state level 13. */
@@ -326,7 +350,7 @@ export class OwnNode {
     if (command.kind !== "register-instance" || !needsNewestLevel(refusal)) throw refusal;
     const registration = withHostAsAddress(command.registration);
     if (registration === undefined) throw refusal;
-    await this.#write({ ...command, registration });
+    await writeAs(this.#parts.link, { ...command, registration }, this.#parts);
   }
 }
 

@@ -1,13 +1,15 @@
 /**
- * V30: what clients have registered on this node. Only the cluster stores that, but somebody may remove
- * a node that is merely slow, and its clients would never learn that they have to register again.
+ * V30: what clients have registered on this node. Somebody may remove a node that is merely slow, and
+ * its clients would never learn that they have to register again. The state gives it all back with the
+ * node's claim (V33). Where the state has no record, as below level 16, this memory does.
  */
 import { CaucusError, type Logger } from "@caucus/base";
 import type { Check, Instance, RegistryCommand, RegistryNode } from "@caucus/kv";
 import type { CatalogChange } from "../core/catalog.ts";
 import type { Follower } from "./follower.ts";
-import type { ClusterLink, RegistryUser } from "./ports.ts";
+import type { ClusterLink } from "./ports.ts";
 import { isLastingRefusal } from "./registry-writes.ts";
+import { type Credential, writeAs } from "./write-as.ts";
 
 export interface OwnRegistrationsParts {
   readonly follower: Follower;
@@ -24,8 +26,10 @@ export class OwnRegistrations {
   /** The maps are by the id of the instance, and have the node under an empty one. */
   readonly #held = new Map<string, Subject>();
   readonly #lost = new Map<string, Subject>();
-  /** A secured agent's own token often may not register what its clients have. */
-  readonly #registrants = new Map<string, RegistryUser>();
+  readonly #registrants = new Map<string, Credential>();
+  /** The `createIndex` of the node that had all that is lost. Undefined if that is of several lives. */
+  #lostLife: number | undefined;
+  #mayUseOwnToken = false;
   #origin = "";
   #losses = 0;
   #restoration: { readonly done: Promise<void>; end(): void } | undefined;
@@ -45,8 +49,13 @@ export class OwnRegistrations {
     return this.#restoration?.done;
   }
 
-  registeredBy(id: string, user: RegistryUser): void {
-    if (this.#held.has(id)) this.#registrants.set(id, user);
+  registeredBy(id: string, client: Credential): void {
+    if (this.#held.has(id)) this.#registrants.set(id, client);
+  }
+
+  /** The cluster is below level 16, so the node restores with its own token what that may register. */
+  allowOwnToken(): void {
+    this.#mayUseOwnToken = this.#lost.size > 0;
   }
 
   /** Call this at each change of the copy. `record` is undefined unless this process speaks for the node. */
@@ -99,6 +108,8 @@ export class OwnRegistrations {
 
   #beginRestoration(): void {
     this.#losses++;
+    const life = this.#held.get("")?.createIndex;
+    this.#lostLife = this.#lost.size === 0 || life === this.#lostLife ? life : undefined;
     if (this.#restoration !== undefined) return;
     const { promise: done, resolve: end } = Promise.withResolvers<void>();
     this.#restoration = { done, end };
@@ -108,6 +119,7 @@ export class OwnRegistrations {
     if (this.#lost.size > 0) return;
     this.#restoration?.end();
     this.#restoration = undefined;
+    this.#mayUseOwnToken = false;
   }
 
   /**
@@ -142,32 +154,44 @@ export class OwnRegistrations {
 
   async #restore(id: string): Promise<void> {
     const lost = this.#lost.get(id);
-    if (lost === undefined) return;
+    // What the state has not given back with the node was removed while the copy was behind.
+    if (lost === undefined || this.#held.get("")?.createIndex === this.#lostLife) return;
     const node = this.#name;
+    const write = async (command: RegistryCommand): Promise<void> => {
+      if (!(await writeAs(this.#credentialOf(id), command, this.#parts)))
+        throw new CaucusError("timeout", "the copy is behind");
+    };
     if ("id" in lost && !lost.isDeclared && !this.#held.has(id)) {
       const command = { node, registration: lost, replaces: "", keepsChecks: false };
-      await this.#write(id, { kind: "register-instance", ...command });
+      await write({ kind: "register-instance", ...command });
     }
     const now = this.#held.get(id);
     if (now === undefined) return;
     const subject = { node, id, service: "id" in now ? now.service : "" };
     if (lost.maintenance !== undefined && now.maintenance === undefined)
-      await this.#write(id, { kind: "set-maintenance", ...subject, reason: lost.maintenance });
+      await write({ kind: "set-maintenance", ...subject, reason: lost.maintenance });
     // A client that has registered its instance again has named the checks that it wants.
     if ("id" in now && !now.isDeclared) return;
     for (const check of lost.checks) {
       if (now.checks.some((each) => each.id === check.id)) continue;
-      await this.#write(id, { kind: "set-check", ...subject, checkId: check.id, check });
+      await write({ kind: "set-check", ...subject, checkId: check.id, check });
     }
   }
 
-  async #write(id: string, command: RegistryCommand): Promise<void> {
-    const { follower, link } = this.#parts;
-    const index = await link.write(command).catch((thrown: unknown) => {
-      const user = this.#registrants.get(id);
-      if (user === undefined || CaucusError.from(thrown).code !== "permission_denied") throw thrown;
-      return user.write(command);
-    });
-    if (!(await follower.reach(index))) throw new CaucusError("timeout", "the copy is behind");
+  #credentialOf(id: string): Credential {
+    const client = this.#registrants.get(id);
+    if (!this.#mayUseOwnToken) {
+      if (client !== undefined) return client;
+      const message = "the cluster has no record of it, and this process has no credential for it";
+      throw new CaucusError("permission_denied", message);
+    }
+    // A secured agent's own token often may not register what its clients have.
+    const write = (command: RegistryCommand): Promise<number> =>
+      this.#parts.link.write(command).catch((thrown: unknown) => {
+        if (client === undefined || CaucusError.from(thrown).code !== "permission_denied")
+          throw thrown;
+        return client.write(command);
+      });
+    return { write };
   }
 }

@@ -1,5 +1,11 @@
 import type { Logger } from "@caucus/base";
-import { type RegistryCommand, STATE_LEVEL } from "@caucus/kv";
+import {
+  isExpiredRemoval,
+  type RegistryCommand,
+  type Removal,
+  type RemoveNode,
+  STATE_LEVEL,
+} from "@caucus/kv";
 import type { Catalog } from "../core/catalog.ts";
 import { evictions } from "../core/presence/evictions.ts";
 import { Presences } from "../core/presence/presences.ts";
@@ -17,6 +23,8 @@ export interface Leadership {
   dateMs(): number;
   /** Decides how much the registry holds. */
   stateLevel?(): number;
+  /** The oldest record of a removed node that the state has. */
+  oldestRemoval(): Removal | undefined;
   /** Fails unless this node leads. */
   write(command: RegistryCommand): Promise<number>;
   /** `hear` is told the nodes that renew their presence here. */
@@ -78,7 +86,10 @@ export class PresenceKeeper {
     const level = leadership.stateLevel?.() ?? STATE_LEVEL.fleets;
     const silenceMsOf = (node: string): number => presences.silenceMs(node, look.nowMs);
     const evicted = presences.isBraking ? [] : evictions(catalog, level, look.dateMs, silenceMsOf);
-    for (const command of commands.concat(evicted)) {
+    for (const command of commands.concat(
+      evicted,
+      expiries(leadership.oldestRemoval(), look.dateMs),
+    )) {
       const { node } = command;
       if (this.#writing.has(node) || this.#writing.size >= WRITES_MAX) continue;
       this.#writing.add(node);
@@ -86,4 +97,11 @@ export class PresenceKeeper {
       leadership.write(command).then(end, end);
     }
   }
+}
+
+/** K202: one record at each look, which is 18,000 an hour. */
+function expiries(oldest: Removal | undefined, dateMs: number): RemoveNode[] {
+  if (oldest === undefined || !isExpiredRemoval(oldest, dateMs)) return [];
+  const { name, version } = oldest.node;
+  return [{ kind: "remove-node", node: name, ifVersion: version, reason: "it has not returned" }];
 }

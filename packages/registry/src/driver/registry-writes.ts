@@ -1,5 +1,5 @@
 /** What one client can change. Each call resolves once the change is committed, and visible on this node. */
-import { CaucusError, type Logger, whyUnserved } from "@caucus/base";
+import { CaucusError, type Logger } from "@caucus/base";
 import {
   aclAllows,
   type Check,
@@ -23,6 +23,7 @@ import type { Follower } from "./follower.ts";
 import type { OwnChecks } from "./own-checks.ts";
 import type { Pauses } from "./pauses.ts";
 import type { RegistryUser } from "./ports.ts";
+import { writeAs } from "./write-as.ts";
 
 type Registering = Extract<RegistryCommand, { readonly kind: "register-instance" }>;
 
@@ -43,8 +44,9 @@ export interface RegistryWritesParts {
   /** Why another process has the name of this node, if one has. */
   readonly rivalry?: () => string | undefined;
   readonly logger?: Logger;
-  readonly setLeft: (hasLeft: boolean) => void;
-  /** The client has registered this instance of this node or, with an empty id, a check of the node. */
+  /** Keeps this node out of the registry, unless its removal fails. */
+  readonly leave: (remove: () => Promise<unknown>) => Promise<void>;
+  /** The client stands for this instance of this node or, with an empty id, for the node. */
   readonly registered?: (id: string) => void;
   readonly registrations?: {
     readonly losses: number;
@@ -149,7 +151,7 @@ export class RegistryWrites {
   async deregister(target: Target, reason = "it was deregistered"): Promise<void> {
     await this.#lasting(target, async () => {
       const subject = subjectOf(await this.#find(target, true));
-      await this.#write({ kind: "deregister-instance", ...subject, reason });
+      await writeAs(this.#user, { kind: "deregister-instance", ...subject, reason }, this.#parts);
     });
   }
 
@@ -160,11 +162,10 @@ export class RegistryWrites {
     if (target.id === "")
       await this.#requireChange(this.#parts.loaded().node(node) ?? { name: node, gossipName: "" });
     await this.#lasting(target, async () => {
-      await this.#write({
-        kind: "set-maintenance",
-        ...subjectOf(await this.#find(target)),
-        reason,
-      });
+      const found = await this.#find(target);
+      const command = { kind: "set-maintenance", ...subjectOf(found), reason } as const;
+      await writeAs(this.#user, command, this.#parts);
+      this.#noteAddition(found);
     });
   }
 
@@ -174,13 +175,14 @@ export class RegistryWrites {
     await this.#requireChange(found);
     const command = { kind: "set-check", ...subject, checkId: check.id, check } as const;
     await this.#writeChecks(command, [[subject.id, check]]);
-    if (subject.node === this.#parts.name && subject.id === "") this.#parts.registered?.("");
+    this.#noteAddition(found);
   }
 
   async removeCheck(target: Target, checkId: string): Promise<void> {
     await this.#lasting(target, async () => {
       const subject = subjectOf(await this.#find(target, true));
-      await this.#write({ kind: "set-check", ...subject, checkId, check: undefined });
+      const command = { kind: "set-check", ...subject, checkId, check: undefined } as const;
+ await writeAs(this.#user, command, this.#parts);
     });
   }
 
@@ -211,7 +213,7 @@ export class RegistryWrites {
       session: "",
       owner: "",
     };
-    await this.#write({ kind: "claim-node", definition, ifVersion: 0 });
+    await writeAs(this.#user, { kind: "claim-node", definition, ifVersion: 0 }, this.#parts);
   }
 
   /**
@@ -219,18 +221,20 @@ export class RegistryWrites {
    * This one stays out until it restarts, or something is registered on it.
    */
   async removeNode(node: string, reason = "its node was removed"): Promise<void> {
-    const { name, setLeft } = this.#parts;
+    const { leave, name } = this.#parts;
     await this.#requireChange(
       this.#parts.loaded().node(foldCase(node)) ?? { name: node, gossipName: "" },
     );
     const found = subjectOf(await this.#find({ node, id: "" })).node;
-    if (found === name) setLeft(true);
-    await this.#write({ kind: "remove-node", node: found, ifVersion: 0, reason }).catch(
-      (thrown) => {
-        if (found === name) setLeft(false);
-        throw thrown;
-      },
-    );
+    const remove = (): Promise<unknown> =>
+      writeAs(this.#user, { kind: "remove-node", node: found, ifVersion: 0, reason }, this.#parts);
+    await (found === name ? leave(remove) : remove());
+  }
+
+  /** No client has registered this node, or what it declares. So the last one that added to it stands for it. */
+  #noteAddition(to: Instance | RegistryNode): void {
+    const { id, node } = subjectOf(to);
+    if (node === this.#parts.name && (!("id" in to) || to.isDeclared)) this.#parts.registered?.(id);
   }
 
   /** V30: a change that finds this node removed would be undone when the node returns, so it is made after that. */
@@ -335,7 +339,7 @@ export class RegistryWrites {
         name: this.#spelled(prober),
       });
     this.#refuseTakenIds(foldCase(command.node), checks);
-    await this.#write(command).catch(async (thrown: unknown) => {
+    await writeAs(this.#user, command, this.#parts).catch(async (thrown: unknown) => {
       if (CaucusError.from(thrown).code !== "invalid_argument") throw thrown;
       // Whoever loses a race gets the same answer as one who comes late.
       await this.#refresh();
@@ -354,19 +358,6 @@ export class RegistryWrites {
       throw new CaucusError("conflict", message, NOT_APPLIED);
     }
   }
-
-  async #write(command: RegistryCommand): Promise<void> {
-    await this.#parts.follower.reach(await this.#user.write(command));
-    warnIfUnserved(command, this.#parts.logger);
-  }
-}
-
-/** Consul's API has no place for a warning in its answer. */
-export function warnIfUnserved(command: RegistryCommand, logger: Logger | undefined): void {
-  const part = command.kind === "register-entry" ? command.instance : command;
-  if (part === undefined || !("registration" in part)) return;
-  const why = whyUnserved(part.registration.id, part.registration.address);
-  if (why !== undefined) logger?.warn(why);
 }
 
 const NOT_APPLIED = { outcome: "not_applied" } as const;

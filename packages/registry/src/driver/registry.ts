@@ -196,9 +196,7 @@ export class Registry {
       claimed: () => this.#claimed(),
       registered: (id: string) => this.#own.registrations.registeredBy(id, user),
       registrations: this.#own.registrations,
-      setLeft: (hasLeft: boolean) => {
-        this.#own.hasLeft = hasLeft;
-      },
+      leave: (remove: () => Promise<unknown>) => this.#own.leave(remove),
     };
     return new RegistryWrites(parts, user);
   }
@@ -241,7 +239,7 @@ export class Registry {
   async #claimed(): Promise<void> {
     const isOwner = (): boolean => this.#own.record !== undefined;
     if (isOwner()) return;
-    this.#own.hasLeft = false;
+    this.#own.rejoin();
     if (this.#own.warning === undefined && (await this.#follower.until(isOwner))) return;
     const why = this.#own.warning ?? this.#follower.obstacle ?? "its cluster has no leader";
     const options = { outcome: "not_applied", retryAfterSeconds: 1 } as const;

@@ -12,6 +12,7 @@ import {
   REGISTRY_LIMITS,
   type RegistryCommand,
   type RegistryEvent,
+  readOldestRemoval,
   readRegistryEvent,
   readRole,
   readStateLevel,
@@ -35,6 +36,7 @@ const KINDS: Readonly<Record<RegistryCommand["kind"], true>> = {
   "set-maintenance": true,
   "set-check": true,
   "claim-node": true,
+  "restore-node": true,
   "mark-node": true,
   "remove-node": true,
   "report-checks": true,
@@ -73,6 +75,7 @@ export class RegistrySource {
       term: () => registry.leadingTerm(),
       dateMs: () => access.dateMs(),
       stateLevel: () => readStateLevel(access.view().state),
+      oldestRemoval: () => readOldestRemoval(access.view().state),
       write: (command) =>
         service.write(command, { principal: MEMBER, forward: false }).then(indexAfter),
       onRenewals: (hear) => registry.onRenewals(hear),
@@ -198,7 +201,7 @@ function isOfRegistry(command: Command): command is RegistryCommand {
 }
 
 function ownedBy(owner: string, command: RegistryCommand): RegistryCommand {
-  if (command.kind !== "claim-node") return command;
+  if (command.kind !== "claim-node" && command.kind !== "restore-node") return command;
   const { definition } = command;
   return {
     ...command,

@@ -11,7 +11,7 @@ import type { Catalog } from "@caucus/registry";
 import type { Report } from "../../kernel/violation.ts";
 import { SERVICES } from "../registry-world.ts";
 
-const ROWS = { from: Uint8Array.of(0x72, 2), to: Uint8Array.of(0x73), limit: 10_000 };
+const ROWS = { from: Uint8Array.of(0x72, 2), to: Uint8Array.of(0x72, 5), limit: 10_000 };
 
 export class CopiesAreStates {
   readonly #report: Report;

@@ -17,6 +17,8 @@ export class FairVerdicts {
   sees(term: number, nodes: readonly RegistryNode[], nowMs: number): void {
     if (term !== this.#term) this.#nodes.clear();
     this.#term = term;
+    for (const name of this.#nodes.keys())
+      if (!nodes.some((node) => node.name === name)) this.#nodes.delete(name);
     for (const node of nodes) {
       const { node: before, heardMs = nowMs } = this.#nodes.get(node.name) ?? {};
       const isSame = before?.state === node.state && before.session === node.session;

@@ -16,6 +16,9 @@ export class NoLateEffect {
   /** `isChanged` tells whether the command has changed this instance. Sessions count the lives of a machine. */
   executed(command: RegistryCommand, isChanged: (node: string, id: string) => boolean): void {
     if (command.kind === "claim-node") this.#claimed(command.definition, command.ifVersion);
+    // A name that no node has is free for any process.
+    if (command.kind === "remove-node") this.#latest.delete(command.node);
+    if (command.kind === "restore-node") this.#claimed(command.definition, 0);
     if (command.kind !== "report-checks") return;
     for (const { id, ifIndex } of command.reports) {
       if (isChanged(command.node, id)) this.#note(`${command.node}/${id}`, ifIndex);

@@ -105,7 +105,7 @@ function* change(
   changes: RegistryChanges,
   part: Part,
 ): Steps<Executed | undefined> {
-  if (part.kind === "claim-node") return claim(state, counters, changes, part);
+  if (part.kind === "claim-node") return yield* claim(state, counters, changes, part);
   if (part.kind === "register-instance") return yield* register(state, counters, changes, part);
   if (readSubject(state, part) !== undefined)
     return yield* setCheck(state, counters, changes, part);

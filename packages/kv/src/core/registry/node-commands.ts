@@ -7,6 +7,7 @@ import type {
   MarkNode,
   RemoveNode,
   ReportChecks,
+  RestoreNode,
 } from "../../model/registry-command.ts";
 import {
   type Instance,
@@ -25,8 +26,15 @@ import { type CommandFamily, type Executed, type Execution, refused } from "../c
 import type { PendingState } from "../pending-state.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
 import { onNode, put } from "./instance-commands.ts";
-import { type Happening, RegistryChanges } from "./registry-changes.ts";
+import { executing, type Happening, RegistryChanges } from "./registry-changes.ts";
 import { instanceRowsOf, isSame, readInstance, readRegistryNode } from "./registry-records.ts";
+import {
+  forgetRemoval,
+  isExpiredRemoval,
+  isOwnRemoval,
+  readRemoval,
+  recordRemoval,
+} from "./removal-records.ts";
 import {
   nodeNameProblem,
   nodeProblem,
@@ -37,7 +45,9 @@ import {
 
 const OF_NODE = { level: STATE_LEVEL.registry, isStandalone: true, needsDiskSpace: false } as const;
 
-export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | ReportChecks> = {
+export const NODE_COMMANDS: CommandFamily<
+  ClaimNode | RestoreNode | MarkNode | RemoveNode | ReportChecks
+> = {
   "claim-node": {
     ...OF_NODE,
     number: 40,
@@ -49,10 +59,19 @@ export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | Re
         ? onNode({ name: spellingOf(definition) })
         : { kind: "node", node: definition.name, owner: definition.owner },
     ],
-    execute(state, counters, command) {
-      const changes = new RegistryChanges(state, counters);
-      return claim(state, counters, changes, command) ?? changes.finish();
-    },
+    execute: executing(claim),
+  },
+  "restore-node": {
+    ...OF_NODE,
+    number: 64,
+    level: STATE_LEVEL.recordedRemovals,
+    fields: { definition: NODE_DEFINITION },
+    problem: ({ definition }) =>
+      definition.session === ""
+        ? "only a node that runs Caucus restores itself, so it must name its session"
+        : nodeProblem(definition),
+    permissions: ({ definition: { name, owner } }) => [{ kind: "node", node: name, owner }],
+    execute: executing(restore),
   },
   "mark-node": {
     ...OF_NODE,
@@ -115,12 +134,12 @@ const NEW_NODE = {
 } as const;
 
 /** Returns a refusal, if it has one. */
-export function claim(
+export function* claim(
   state: PendingState,
   counters: StateCounters,
   changes: RegistryChanges,
   command: ClaimNode,
-): Executed | undefined {
+): Steps<Executed | undefined> {
   const { definition, ifVersion } = command;
   const { gossipName, name, owner, session } = definition;
   const before = readRegistryNode(state, name);
@@ -132,6 +151,8 @@ export function claim(
   if (before === undefined && changes.head.nodes >= nodes) {
     return refused(counters, "quota", `${nodes} nodes exist, which is the limit`);
   }
+  const removal = before === undefined ? readRemoval(state, name) : undefined;
+  if (removal !== undefined) yield* forgetRemoval(state, removal);
   const node: RegistryNode = {
     ...(before ?? NEW_NODE),
     ...definition,
@@ -152,6 +173,37 @@ export function claim(
   // The clients of a member run on other machines too, and a rolling restart must not cost their locks.
   if (counters.level >= STATE_LEVEL.reboots && oldBoot && boot && oldBoot !== boot)
     changes.rebooted(name, owner === MEMBER_OWNER);
+  return undefined;
+}
+
+/** K201: everything returns in one entry, so nobody sees an instance without its maintenance. */
+function* restore(
+  state: PendingState,
+  counters: StateCounters,
+  changes: RegistryChanges,
+  { definition }: RestoreNode,
+): Steps<Executed | undefined> {
+  const removal = readRemoval(state, definition.name);
+  if (removal === undefined || !isOwnRemoval(removal, definition))
+    return yield* claim(state, counters, changes, { kind: "claim-node", definition, ifVersion: 0 });
+  const { instances, nodes } = registryCapacity(counters.level);
+  if (changes.head.nodes >= nodes)
+    return refused(counters, "quota", `${nodes} nodes exist, which is the limit`);
+  if (changes.head.instances + removal.node.instances > instances) {
+    const message = `the ${removal.node.instances} instances of node ${definition.name} would exceed the limit of ${instances}`;
+    return refused(counters, "quota", message);
+  }
+  const happening = { type: "registered", reason: "it has returned", reach: "catalog" } as const;
+  changes.restoreNode(
+    { ...removal.node, ...definition, state: "up", downAtMs: 0, silentMs: 0, instances: 0 },
+    happening,
+  );
+  for (const { key, value } of instanceRowsOf(state, definition.name, "removedInstance")) {
+    const instance = { ...INSTANCE_RECORD.decode(value), createIndex: 0 };
+    changes.putInstance(instance, { ...happening, reason: "its node has returned" });
+    yield 8 * heldBytes(key, value);
+  }
+  yield* forgetRemoval(state, removal);
   return undefined;
 }
 
@@ -191,15 +243,29 @@ function* remove(
   { ifVersion, node, reason }: RemoveNode,
 ): Steps<Executed> {
   const changes = new RegistryChanges(state, counters);
-  const version = readRegistryNode(state, node)?.version;
-  if (version === undefined || (ifVersion !== 0 && version !== ifVersion))
+  const found = readRegistryNode(state, node);
+  const removal = found === undefined ? readRemoval(state, node) : undefined;
+  // A removal that is merely repeated must not cost the node its record.
+  const isOver =
+    removal?.node.version === ifVersion &&
+    (isFarewell(removal.node, ifVersion) || isExpiredRemoval(removal, counters.dateMs));
+  if (isOver) yield* forgetRemoval(state, removal);
+  if (found === undefined || (ifVersion !== 0 && found.version !== ifVersion))
     return yield* changes.finish();
+  const mayReturn = found.state !== "external" && !isFarewell(found, ifVersion);
+  if (mayReturn && counters.level >= STATE_LEVEL.recordedRemovals)
+    yield* recordRemoval(state, found, counters.dateMs);
   for (const { key, value } of instanceRowsOf(state, node)) {
     changes.removeInstance(INSTANCE_RECORD.decode(value), reason);
     yield 8 * heldBytes(key, value);
   }
   changes.removeNode(node, reason);
   return yield* changes.finish();
+}
+
+/** Only the node itself and the leader name a version, and the leader removes only nodes that are down. */
+function isFarewell({ state }: RegistryNode, ifVersion: number): boolean {
+  return ifVersion !== 0 && state !== "down";
 }
 
 function takeReport(

@@ -99,6 +99,12 @@ export class RegistryChanges {
     });
   }
 
+  /** Like `putNode`, for one that was removed. It keeps its `createIndex`. */
+  restoreNode(node: RegistryNode, happening: Happening): void {
+    this.#head.nodes++;
+    this.putNode(node, happening);
+  }
+
   /** It must have no instances. */
   removeNode(name: string, reason: string): void {
     const happening = { type: "removed", reason, reach: "catalog" } as const;

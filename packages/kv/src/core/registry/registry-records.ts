@@ -21,6 +21,9 @@ import {
   INSTANCE_RECORD,
   NAME_RECORD,
   REGISTRY_NODE_RECORD,
+  REMOVAL_BYTES_RECORD,
+  REMOVAL_ORDER_RECORD,
+  REMOVAL_RECORD,
 } from "../../wire/registry-codec.ts";
 import type { PendingState } from "../pending-state.ts";
 
@@ -62,9 +65,11 @@ export function readInstance(reader: PointReader, node: string, id: string): Ins
 export function* instanceRowsOf(
   state: PendingState,
   node: string,
+  table: "instance" | "removedInstance" = "instance",
 ): Generator<{ readonly key: Uint8Array; readonly value: Uint8Array }> {
-  const to = prefixEnd(instanceKey(node, ""));
-  for (let from: Uint8Array | undefined = instanceKey(node, ""); from !== undefined; ) {
+  const first = registryKey(table, `${node}/`);
+  const to = prefixEnd(first);
+  for (let from: Uint8Array | undefined = first; from !== undefined; ) {
     const rows = state.scan({ from, to, limit: SCANNED_MAX });
     yield* rows;
     const last = rows[SCANNED_MAX - 1];
@@ -113,6 +118,10 @@ export function decodeRegistryRow(key: Uint8Array, value: Uint8Array | undefined
 export function checkRegistryRecord(value: Uint8Array, key: Uint8Array): unknown {
   const { table } = parseRegistryKey(key);
   if (table === "check") return HOLDERS_RECORD.decode(value);
+  if (table === "removal") return REMOVAL_RECORD.decode(value);
+  if (table === "removedInstance") return INSTANCE_RECORD.decode(value);
+  if (table === "removalOrder") return REMOVAL_ORDER_RECORD.decode(value);
+  if (table === "removalBytes") return REMOVAL_BYTES_RECORD.decode(value);
   if (table === "head") return HEAD_RECORD.decode(value);
   return table === "event" ? EVENT_RECORD.decode(value) : decodeRegistryRow(key, value);
 }
