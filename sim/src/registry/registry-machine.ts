@@ -48,6 +48,8 @@ export class RegistryMachine {
   isCutOff = false;
   /** What gossip says instead of the truth. */
   falseState: Rumour["state"] | undefined;
+  /** V21: an earlier process has removed what the present one declares, which counts as a deregistration. */
+  isUndeclared = false;
   /** All the time for which its processes stood still. */
   stalledMs = 0;
   readonly #world: RegistryWorld;
@@ -67,6 +69,10 @@ export class RegistryMachine {
 
   get isOfFleet(): boolean {
     return this.number >= FIRST_OF_FLEET;
+  }
+
+  get declaredId(): string {
+    return `declared-${this.#lives % 2}`;
   }
 
   get isStalled(): boolean {
@@ -109,10 +115,9 @@ export class RegistryMachine {
         hear = listener;
       },
     };
-    const declared = [
-      newRegistration({ service: "web", id: `declared-${life % 2}`, isDeclared: true }),
-    ];
+    const declared = [newRegistration({ service: "web", id: this.declaredId, isDeclared: true })];
     [this.#end, this.#failing, this.#stalledUntilMs] = [undefined, "", 0];
+    this.isUndeclared = false;
     world.trace.record("start", number + 1, life, 0);
     const registry = new Registry({
       definition: {

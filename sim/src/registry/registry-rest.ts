@@ -7,7 +7,7 @@ export function unrest({ log, machines }: Site): string | undefined {
 }
 
 function unrestOf(
-  { broken, name, process }: RegistryMachine,
+  { broken, declaredId, isUndeclared, name, process }: RegistryMachine,
   { truth }: Site["log"],
 ): string | undefined {
   const state = readRegistryNode(truth.state, name)?.state;
@@ -18,7 +18,8 @@ function unrestOf(
   if (!registry.isLoaded || registry.catalog().head.index < truth.index) return `${name} is behind`;
   if (registry.isCutOff) return `${name} believes that it is cut off`;
   const instances = [...registry.catalog().instancesOf(name)];
-  if (instances.filter(({ isDeclared }) => isDeclared).length !== 1)
+  const declared = instances.flatMap(({ id, isDeclared }) => (isDeclared ? id : [])).join();
+  if (declared !== declaredId && !(isUndeclared && declared === ""))
     return `${name} has not just what it declares`;
   for (const { id, removeAfterMs, status } of instances.flatMap(({ checks }) => checks)) {
     if ((status === "critical") !== broken.has(id)) return `${name}/${id} is ${status}`;

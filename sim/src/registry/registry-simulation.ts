@@ -163,7 +163,11 @@ class RegistrySimulation implements Site {
     this.#late.executed(command, (node, id) =>
       events.some((event) => event?.node === node && event.id === id),
     );
-    if (command.kind === "report-checks") this.#world.counters.add("status recorded");
+    if (command.kind !== "report-checks") return;
+    this.#world.counters.add("status recorded");
+    const machine = this.machines.find((each) => each.name === name);
+    if (machine && events.some((event) => event?.id === machine.declaredId))
+      machine.isUndeclared = true;
   }
 
   /** V10: at rest, only the hiding of a dead node's instances makes entries. */
