@@ -7,6 +7,8 @@ import type { Report } from "../../kernel/violation.ts";
 export class FairVerdicts {
   readonly #report: Report;
   readonly #nodes = new Map<string, { readonly node: RegistryNode; heardMs: number }>();
+  /** When a removed node was last missing. The leader may have looked then, or only after its return. */
+  readonly #missingMs = new Map<string, number>();
   #term = 0;
 
   constructor(report: Report) {
@@ -15,10 +17,10 @@ export class FairVerdicts {
 
   /** Call this whenever the leader, or its copy, has changed. */
   sees(term: number, nodes: readonly RegistryNode[], nowMs: number): void {
-    if (term !== this.#term) this.#nodes.clear();
+    if (term !== this.#term) for (const map of [this.#nodes, this.#missingMs]) map.clear();
     this.#term = term;
     for (const name of this.#nodes.keys())
-      if (!nodes.some((node) => node.name === name)) this.#nodes.delete(name);
+      if (!nodes.some((node) => node.name === name)) this.#missingMs.set(name, nowMs);
     for (const node of nodes) {
       const { node: before, heardMs = nowMs } = this.#nodes.get(node.name) ?? {};
       const isSame = before?.state === node.state && before.session === node.session;
@@ -40,9 +42,10 @@ export class FairVerdicts {
       );
     }
     const up = [...this.#nodes.values()].filter((each) => each.node.state === "up");
-    const silences = up
-      .filter((each) => nowMs - each.heardMs >= lapseMsOf(each.node, true))
-      .map((each) => nowMs - each.heardMs);
+    const silences = up.flatMap(({ heardMs, node }) => {
+      const silenceMs = nowMs - Math.max(heardMs, this.#missingMs.get(node.name) ?? heardMs);
+      return silenceMs >= lapseMsOf(node, true) ? silenceMs : [];
+    });
     const isMass = silences.length >= 3 && 2 * silences.length > up.length;
     if (isMass && node?.state === "up" && Math.max(...silences) < 300_000) {
       this.#report(
