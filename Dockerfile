@@ -8,22 +8,17 @@ FROM $BASE AS build
 WORKDIR /app
 COPY . .
 # Without install scripts, nothing is compiled where RocksDB has no build. Nodes use LMDB there.
-RUN npm ci --ignore-scripts --no-audit --no-fund && npm run build
-# The records of the compiler and of npm go too: a node ignores bundles that are older than those.
-RUN npm ci --ignore-scripts --no-audit --no-fund --omit=dev --workspace=@caucus/cli \
-  && rm -rf packages/*/test packages/*/testing packages/*/dist/test packages/*/dist/testing \
-    packages/*/dist/tsconfig.tsbuildinfo node_modules/.package-lock.json \
-    node_modules/@nxtedition/rocksdb/deps node_modules/@nxtedition/rocksdb/prebuilds.zip
+RUN npm ci --ignore-scripts --no-audit --no-fund && npm run stage -- --engines \
+  && rm -rf dist/node_modules/@nxtedition/rocksdb/deps dist/node_modules/@nxtedition/rocksdb/prebuilds.zip
 
 FROM $BASE
 LABEL org.opencontainers.image.title="Caucus" \
   org.opencontainers.image.description="A distributed key-value store" \
   org.opencontainers.image.licenses="MIT"
 COPY --from=build /app/LICENSE /app/NOTICE /app/
-COPY --from=build /app/node_modules /app/node_modules
-COPY --from=build /app/packages /app/packages
+COPY --from=build /app/dist/node_modules /app/node_modules
 COPY --from=build /app/deploy/caucus-probe /usr/local/bin/
-RUN ln -s /app/packages/cli/bin/caucus.js /usr/local/bin/caucus \
+RUN ln -s /app/node_modules/@caucus/cli/bin/caucus.js /usr/local/bin/caucus \
   && install -d -o 65532 -g 65532 -m 700 /data /backups
 # A number, so that Kubernetes can tell that it is not root.
 USER 65532:65532

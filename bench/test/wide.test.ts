@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { type CaucusProcess, startProgram } from "@caucus/cli/testing";
 
-const MAIN: string = fileURLToPath(new URL("../src/main.js", import.meta.url));
+const MAIN: string = fileURLToPath(new URL("../src/main.ts", import.meta.url));
 
 /** Without a PATH there are no peers, so the rows are the same on every machine. */
 function wide(...args: readonly string[]): CaucusProcess {

@@ -46,7 +46,7 @@ export async function commandsOf(root: string): Promise<Offer> {
     .flatMap((folder) =>
       readdirSync(join(folder, "src"), { recursive: true, encoding: "utf8" })
         .filter((path) => MODULES.test(path))
-        .map((path) => pathToFileURL(join(folder, "dist/src", path.replace(/ts$/, "js")))),
+        .map((path) => pathToFileURL(join(folder, "src", path))),
     );
   const cli: Modules = Object.assign(
     {},

@@ -20,7 +20,7 @@ export async function withInstalled<T>(
     for (const name of ["package.json", "bin"])
       cpSync(join(root, name), join(modules, "caucus", name), { recursive: true });
     writeFileSync(join(project, "package.json"), '{ "type": "module" }');
-    const stage = ["tools/dist/src/release/stage-install.js", "--target", join(modules, "caucus")];
+    const stage = ["tools/src/release/stage-install.ts", "--target", join(modules, "caucus")];
     await run(process.execPath, stage, { cwd: root });
     return await body(project);
   } finally {

@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 
 /** This checkout. */
-export const ROOT: string = resolve(import.meta.dirname, "../../..");
+export const ROOT: string = resolve(import.meta.dirname, "../..");
 
 /** The folder with the record of a release. */
 export function fixturesOf(version: string): string {

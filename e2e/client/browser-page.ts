@@ -6,10 +6,10 @@ import { installed } from "@caucus/base/testing";
 import type * as Library from "@caucus/client";
 import type { JSHandle, Page } from "playwright-core";
 
-const ROOT = new URL("../../../", import.meta.url);
+const ROOT = new URL("../../", import.meta.url);
 const imports = {
-  "@caucus/base": "/packages/base/dist/src/index.js",
-  "@caucus/client": "/packages/client/dist/src/index.js",
+  "@caucus/base": "/dist/node_modules/@caucus/base/src/index.js",
+  "@caucus/client": "/dist/node_modules/@caucus/client/src/index.js",
   "eventsource-parser": "/node_modules/eventsource-parser/dist/index.js",
 };
 const HTML = `<script type="importmap">${JSON.stringify({ imports })}</script>`;
@@ -34,7 +34,7 @@ export async function withPage(
 ): Promise<void> {
   const { chromium } = await import("playwright-core");
   const server = createServer(async ({ url = "" }, response) => {
-    const isScript = /^[\w/-]+\.js$/.test(url);
+    const isScript = /^[\w@/-]+\.js$/.test(url);
     response.setHeader("content-type", isScript ? "text/javascript" : "text/html");
     response.end(isScript ? await readFile(new URL(`.${url}`, ROOT)) : HTML);
   });

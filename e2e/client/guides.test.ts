@@ -8,7 +8,7 @@ import { needs } from "@caucus/base/testing";
 import { CAUCUS_BIN, withClient } from "@caucus/cli/testing";
 
 async function blocksOf(path: string, language: string, endpoint: string): Promise<string[]> {
-  const text = await readFile(new URL(`../../../${path}`, import.meta.url), "utf8");
+  const text = await readFile(new URL(`../../${path}`, import.meta.url), "utf8");
   const blocks = [...text.matchAll(new RegExp(`^\`{3}${language}\n(.*?)^\`{3}`, "gms"))];
   return blocks.map(([, code = ""]) =>
     code.replaceAll('"caucus/', '"@caucus/').replace(/http:\/\/127\.0\.0\.1:1000\d/g, endpoint),

@@ -11,7 +11,7 @@ import { withPage } from "./browser-page.ts";
 
 const { skip } = needs("nginx", "chromium");
 
-const page = await readFile(new URL("../../../docs/reference/hosting.md", import.meta.url), "utf8");
+const page = await readFile(new URL("../../docs/reference/hosting.md", import.meta.url), "utf8");
 const DOCUMENTED = /```nginx\n(.*?)```/s.exec(page)?.[1] ?? "";
 const DEFAULTS = "location / { proxy_pass http://127.0.0.1:10001; }";
 const GZIP = "gzip on; gzip_types *; gzip_min_length 1;";

@@ -12,7 +12,7 @@ import {
 } from "@caucus/cli/testing";
 import { createClient } from "@caucus/client";
 
-const FIREWALLED = fileURLToPath(new URL("./firewalled-caucus.js", import.meta.url));
+const FIREWALLED = fileURLToPath(new URL("./firewalled-caucus.ts", import.meta.url));
 
 const portOf = ({ apiAddress }: NodeProcess): number => Number(apiAddress.split(":")[1]);
 

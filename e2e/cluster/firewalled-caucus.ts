@@ -16,4 +16,4 @@ Socket.prototype.connect = function (this: Socket, ...parameters: unknown[]): So
   return Object.assign(this, { connecting: true });
 };
 
-await import(new URL("../../../bin/caucus.js", import.meta.url).href);
+await import(new URL("../../bin/caucus.js", import.meta.url).href);

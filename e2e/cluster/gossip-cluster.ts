@@ -9,7 +9,7 @@ import { eventually, freePorts } from "@caucus/base/testing";
 import { type CaucusProcess, startProgram } from "@caucus/cli/testing";
 
 export const RUN_SERVERS: string = fileURLToPath(
-  new URL("../../../examples/gossip-kv/run-servers.sh", import.meta.url),
+  new URL("../../examples/gossip-kv/run-servers.sh", import.meta.url),
 );
 
 export interface GossipView {

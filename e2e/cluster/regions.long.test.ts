@@ -214,7 +214,7 @@ test("a follower that is a round trip of 1.2 s away answers before the leader kn
         clients: 3_000,
         putsEach: 4,
       };
-      const worker = new Worker(new URL("./putting-clients.js", import.meta.url), { workerData });
+      const worker = new Worker(new URL("./putting-clients.ts", import.meta.url), { workerData });
       const [outcomes] = await once(worker, "message");
       assert.deepEqual(outcomes, { ok: 12_000 });
     },

@@ -6,7 +6,7 @@
 import { createSeededRng, nextInteger } from "@caucus/base";
 import type { ConsulApi } from "./consul-api.ts";
 
-export const RECORDED: URL = new URL("../../consul/recorded-calls.txt", import.meta.url);
+export const RECORDED: URL = new URL("./recorded-calls.txt", import.meta.url);
 
 const UUID = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g;
 const FLAGS = ["0", "0", "7", "3304740253564472344", "18446744073709551615"];

@@ -11,7 +11,7 @@ import { authorityBundle, createSecret } from "@caucus/security";
 import { certificateFor, type HttpsOptions, requestHttps } from "@caucus/security/testing";
 import { ALL, base64, call, freeAddress, must, put } from "./moving.ts";
 
-const GUIDE = readFileSync(new URL("../../../docs/reference/etcd-api.md", import.meta.url), "utf8");
+const GUIDE = readFileSync(new URL("../../docs/reference/etcd-api.md", import.meta.url), "utf8");
 const TABLE = (/^\| etcd \| Caucus \|\n.*\n((?:\|.*\n)+)/m.exec(GUIDE)?.[1] ?? "")
   .trim()
   .split("\n");

@@ -12,7 +12,7 @@ import { createSecret, rootCredentials } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 import { ALL, base64, freeAddress, must, startServing } from "./moving.ts";
 
-const SAMPLES = join(import.meta.dirname, "../../etcd/fixtures");
+const SAMPLES = join(import.meta.dirname, "./fixtures");
 const VERSIONS = ["3.4.23", "3.5.30"];
 const HASH_BYTES = 32;
 const UNVERIFIED = "--accept-losses=unverified";

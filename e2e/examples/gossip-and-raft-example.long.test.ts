@@ -16,7 +16,7 @@ import {
 import { shellLines, walkThrough } from "./walk-through.ts";
 
 const SCRIPT = fileURLToPath(
-  new URL("../../../examples/gossip-and-raft/test_distributed.sh", import.meta.url),
+  new URL("../../examples/gossip-and-raft/test_distributed.sh", import.meta.url),
 );
 
 async function environmentOf(workDir: string): Promise<NodeJS.ProcessEnv & { RPC_PORT: string }> {

@@ -10,10 +10,10 @@ import { type Ran, runCommand, startProgram } from "@caucus/cli/testing";
 
 /** The script of `raft-cluster`. */
 export const START_SH: string = fileURLToPath(
-  new URL("../../../examples/raft-cluster/start.sh", import.meta.url),
+  new URL("../../examples/raft-cluster/start.sh", import.meta.url),
 );
 
-const CONF_OF_EXAMPLE = new URL("../../../examples/raft-cluster/conf/", import.meta.url);
+const CONF_OF_EXAMPLE = new URL("../../examples/raft-cluster/conf/", import.meta.url);
 
 export interface TemporaryCluster extends AsyncDisposable {
   readonly confDir: string;

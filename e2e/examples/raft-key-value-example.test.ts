@@ -10,7 +10,7 @@ import { scratchFolder, startCaucus, startProgram } from "@caucus/cli/testing";
 import { walkThrough } from "./walk-through.ts";
 
 const SCRIPT = fileURLToPath(
-  new URL("../../../examples/raft-key-value/test-cluster.sh", import.meta.url),
+  new URL("../../examples/raft-key-value/test-cluster.sh", import.meta.url),
 );
 
 async function environmentOf(workDir: string): Promise<NodeJS.ProcessEnv> {

@@ -173,8 +173,8 @@ test("N39 N85 N102 N205 N206: what is promised goes on during a long entry, also
   await using cluster = await RegistryCluster.start({
     size: 3,
     secret: createSecret(),
-    program: join(CAUCUS_BIN, "../../dist/src/main.js"),
-    nodeOptions: ["--import", new URL("./held-entry.js", import.meta.url).href],
+    program: join(CAUCUS_BIN, "../../src/main.ts"),
+    nodeOptions: ["--import", new URL("./held-entry.ts", import.meta.url).href],
     formedBy: (addresses, at) => [
       "--join",
       addresses.join(),

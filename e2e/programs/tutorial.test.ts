@@ -7,7 +7,7 @@ import { CAUCUS_BIN } from "@caucus/cli/testing";
 import { createClient } from "@caucus/client";
 import { type Stage, withPrograms } from "./stage.ts";
 
-const PAGE = readFileSync(new URL("../../../docs/tutorial.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../docs/tutorial.md", import.meta.url), "utf8");
 
 /** Interactive shells without the user's settings. A line editor would echo the commands. */
 const SHELLS = {

@@ -14,7 +14,7 @@ import {
 import { createSecret } from "@caucus/security";
 import { ConsulApi } from "../consul/consul-api.ts";
 
-const FIREWALLED = fileURLToPath(new URL("../cluster/firewalled-caucus.js", import.meta.url));
+const FIREWALLED = fileURLToPath(new URL("../cluster/firewalled-caucus.ts", import.meta.url));
 const RENEW_EVERY_MS = 2_000;
 
 const portOf = ({ apiAddress }: NodeProcess): number => Number(apiAddress.split(":")[1]);

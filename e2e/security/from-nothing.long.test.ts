@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { freePorts } from "@caucus/base/testing";
 import { CAUCUS_BIN, startProgram } from "@caucus/cli/testing";
 
-const GUIDE = new URL("../../../docs/operating/security.md", import.meta.url);
+const GUIDE = new URL("../../docs/operating/security.md", import.meta.url);
 
 test("the commands at the top of the guide lead from nothing to three secured nodes", async (t) => {
   const ports = await freePorts(3);

@@ -11,7 +11,7 @@ import { startSecuredNode } from "./secured-node.ts";
 
 const NAME = "db.caucus.test";
 const FRIEND = "http://app.test";
-const EXAMPLE = new URL("../../../examples/secured-clients", import.meta.url);
+const EXAMPLE = new URL("../../examples/secured-clients", import.meta.url);
 
 const secured = await startSecuredNode("--http-hosts", NAME, "--cors-origins", FRIEND);
 after(() => secured[Symbol.asyncDispose]());

@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import { installed, needs } from "@caucus/base/testing";
 import { type CaucusProcess, startProgram } from "@caucus/cli/testing";
 
-export const REPOSITORY: string = resolve(import.meta.dirname, "../../..");
+export const REPOSITORY: string = resolve(import.meta.dirname, "../..");
 
 /** `path` is relative to the repository. */
 export function textOf(path: string): string {

@@ -152,7 +152,7 @@ for id in 1 2 3; do
 done
 
 begin "start node 1, the seed, and nodes 2 and 3, which join via gossip"
-[[ -f $here/../../packages/cli/dist/src/main.js ]] || fail "not built yet; run npm run build first"
+[[ -f $here/../../dist/.built ]] || fail "not built yet; run npm run build first"
 data_dir=$(mktemp -d) || fail "no directory for the data"
 start_node 1 "$@"
 start_node 2 --seed-gossip-addrs "127.0.0.1:$gossip_port" "$@"

@@ -98,7 +98,7 @@ echo "Building project in release mode..."
 if [[ ${SKIP_BUILD:-0} != 1 ]]; then
   (cd "$root" && npm run --silent build) || fail "the build has failed"
 fi
-[[ -f $root/packages/cli/dist/src/main.js ]] || fail "not built yet; run npm run build first"
+[[ -f $root/dist/.built ]] || fail "not built yet; run npm run build first"
 
 trap clean_up EXIT
 trap 'exit 130' INT

@@ -41,8 +41,8 @@ case "${1:-}" in
   *) usage ;;
 esac
 
-if [[ ! -f $root/packages/cli/dist/src/main.js ]]; then
-  echo "[ERROR] Binary $root/packages/cli/dist/src/main.js not found. Please run 'npm run build' first" >&2
+if [[ ! -f $root/dist/.built ]]; then
+  echo "[ERROR] Binary $root/dist/.built not found. Please run 'npm run build' first" >&2
   exit 1
 fi
 

@@ -103,7 +103,7 @@ for id in 1 2 3; do
 done
 
 begin "start three nodes that know nothing of each other"
-[[ -f $here/../../packages/cli/dist/src/main.js ]] || fail "not built yet; run npm run build first"
+[[ -f $here/../../dist/.built ]] || fail "not built yet; run npm run build first"
 for id in 1 2 3; do
   node "$caucus" node --id "$id" --http-addr "127.0.0.1:${ports[id]}" --storage memory \
     --log-level debug >"$work_dir/n$id.log" 2>&1 &

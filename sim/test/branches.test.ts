@@ -1,17 +1,16 @@
 /**
  * A threshold that no seed crosses hides an algorithm from every checker. This test plants a probe in each
- * such branch of a copy of the build, as mutants are planted, so the code under test needs no hooks.
+ * such branch, as mutants are planted, so the code under test needs no hooks.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { mutant, type Patch, patchesOf } from "../src/kernel/mutant.ts";
-import { PatchedBuild } from "../src/run/patched-build.ts";
 import { runSeedProcesses } from "../src/run/seed-processes.ts";
 
 const SEEDS_MIN = 10;
 const SEEDS_MAX = 50;
 
-/** For each file, expressions of the built code. A branch was taken once its expression had a truthy value. */
+/** For each file, expressions of its source. A branch was taken once its expression had a truthy value. */
 const BRANCHES: Readonly<Record<string, readonly string[]>> = {
   "kv/core/pending-state": ["new PackedChanges()", "this.#changes = newer"],
   "kv/model/packed-changes": ["leaf.splice(THRESHOLDS.leafChangesMax / 2)"],
@@ -97,25 +96,19 @@ const COLLECTOR: Patch = patchesOf("sim")(
 test("the first seeds of Raft break no property, and take the branches behind thresholds", async () => {
   const missing = new Set([...PROBES.keys(), ...COUNTERS]);
   const failures: string[] = [];
-  const build = new PatchedBuild(`branches-${process.pid}`);
-  try {
-    build.apply(mutant("probes", COLLECTOR, ...PROBES.values()));
-    const problem = await runSeedProcesses(
-      { kind: "raft", from: 1, seeds: SEEDS_MAX, steps: 10_000, jobs: 1 },
-      {
-        worker: build.worker,
-        silenceMs: 120_000,
-        onResult({ counts, seed, violation }) {
-          if (violation !== undefined) failures.push(`npm run sim -- --raft --seed ${seed}`);
-          for (const name of missing) if (counts[name]) missing.delete(name);
-          return seed < SEEDS_MIN || missing.size > 0;
-        },
+  const problem = await runSeedProcesses(
+    { kind: "raft", from: 1, seeds: SEEDS_MAX, steps: 10_000, jobs: 1 },
+    {
+      mutant: mutant("probes", COLLECTOR, ...PROBES.values()),
+      silenceMs: 120_000,
+      onResult({ counts, seed, violation }) {
+        if (violation !== undefined) failures.push(`npm run sim -- --raft --seed ${seed}`);
+        for (const name of missing) if (counts[name]) missing.delete(name);
+        return seed < SEEDS_MIN || missing.size > 0;
       },
-    );
-    assert.equal(problem, undefined);
-  } finally {
-    build.remove();
-  }
+    },
+  );
+  assert.equal(problem, undefined);
   assert.deepEqual(failures, []);
   assert.deepEqual([...missing], [], `never taken in ${SEEDS_MAX} seeds`);
 });

@@ -3,12 +3,12 @@ import { patchesOf } from "../src/kernel/mutant.ts";
 import { type TestedMutant, testMutants } from "./tested-mutants.ts";
 
 const [kv, node, etcd] = [patchesOf("kv"), patchesOf("node"), patchesOf("etcd")];
-const NODES = "node/dist/test/sliced-deletions.test.js";
+const NODES = "node/test/sliced-deletions.test.ts";
 
 const MUTANTS: readonly TestedMutant[] = [
   [
     "a reader thread reads half a deletion",
-    "node/dist/test/sliced-readers.test.js",
+    "node/test/sliced-readers.test.ts",
     "N220: a reader thread",
     node("runtime/readers", "applied = completeRevision(state)", "applied = revision"),
   ],
@@ -44,10 +44,10 @@ const MUTANTS: readonly TestedMutant[] = [
   ],
   [
     "a request for progress holds back other watches",
-    "etcd/dist/src/services/watch/progress.test.js",
+    "etcd/src/services/watch/progress.test.ts",
     "N355: no events",
     etcd("services/watch/progress", "stream?.watch.awaitsDeletion()", "false"),
   ],
 ];
 
-testMutants("deletions", MUTANTS);
+testMutants(MUTANTS);

@@ -15,7 +15,6 @@ import { type Client, createClient, nodeTransport } from "@caucus/client";
 import { createSecret } from "@caucus/security";
 import { JwtIssuer } from "@caucus/security/testing";
 import { Dice } from "../src/kernel/dice.ts";
-import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
 import { nextBuild, replace, statesOf } from "./two-builds.ts";
 
 /** Through each node under each leader. */
@@ -89,14 +88,11 @@ async function work(
 }
 
 test("K80: other keys, modes, clocks and builds make no difference to the state, history included", async (t) => {
-  const next = new PatchedBuild(`settings-${process.pid}`, COMMAND_PACKAGES);
-  t.after(() => next.remove());
-  next.apply(nextBuild("state"));
   await withCluster({ ...FAULTY_MACHINES, secret: createSecret() }, async (cluster) => {
     const jwts = new Map<NodeProcess, string>();
     for (const node of cluster.nodes) {
       jwts.set(node, await configure(node));
-      await replace(cluster, node, node.label === 3 ? next.program : node.program);
+      await replace(cluster, node, node.label === 3 ? nextBuild("state") : undefined);
     }
     for (const node of cluster.nodes)
       await setFaults(node, { clockOffsetMs: (node.label - 2) * CLOCK_STEP_MS });

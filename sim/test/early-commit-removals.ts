@@ -5,7 +5,7 @@
 import { fileURLToPath } from "node:url";
 
 export const MODEL: string = fileURLToPath(
-  new URL("../../model/early-commits.pml", import.meta.url),
+  new URL("../model/early-commits.pml", import.meta.url),
 );
 
 export type Property =

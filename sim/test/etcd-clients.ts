@@ -11,7 +11,7 @@ import type {
   SeenRecord,
 } from "../src/raft/client-history.ts";
 
-const PROTO = fileURLToPath(new URL("../../../packages/etcd/proto", import.meta.url));
+const PROTO = fileURLToPath(new URL("../../packages/etcd/proto", import.meta.url));
 const API = loadSync("rpc.proto", { includeDirs: [PROTO], longs: Number, defaults: true });
 const PATIENCE_MS = 3_000;
 /** Canceled, too late, internal and unavailable. A fault explains no other status. */

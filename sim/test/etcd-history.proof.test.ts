@@ -4,7 +4,6 @@ import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { LAST_RELEASE, setDelays, setFaults, whyMissing } from "@caucus/cli/testing";
 import { EARLY_COMMIT_MUTANTS } from "../src/raft/early-commit-mutants.ts";
-import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
 import { checkEtcdHistory, refuteEtcdHistory, type Scene } from "./etcd-history.ts";
 import { checkMixedHistory } from "./mixed-history.ts";
 import { CUT_LINKS, DELAY_MS_MAX, FAULTS, type Fault, unevenFollowers } from "./real-faults.ts";
@@ -50,12 +49,8 @@ test("R52: histories are linearizable while one follower's way back is long and 
 
 test("R52: a build whose reads ignore what is announced fails that history", async (t) => {
   const mutant = EARLY_COMMIT_MUTANTS.find(({ name }) => name === "read ignores what is announced");
-  // The copy has no bundle, so its nodes load the patched file.
-  const broken = new PatchedBuild(`unbounded-${process.pid}`, COMMAND_PACKAGES);
-  t.after(() => broken.remove());
-  broken.apply(mutant ?? assert.fail("the mutant is gone"));
   // The first stale answer ends the rounds. Only a starved machine needs more than one.
-  await refuteEtcdHistory(t, unevenRounds(20), broken.program);
+  await refuteEtcdHistory(t, unevenRounds(20), mutant ?? assert.fail("the mutant is gone"));
 });
 
 test(`histories are linearizable while some members run ${LAST_RELEASE.version}`, {

@@ -4,8 +4,10 @@ import type { TestContext } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { CAUCUS_BIN, FAULTY_MACHINES, type ProcessCluster, withCluster } from "@caucus/cli/testing";
 import type { Client } from "@grpc/grpc-js";
+import type { Mutant } from "../src/kernel/mutant.ts";
 import { ClientHistory } from "../src/raft/client-history.ts";
 import { checkLinearizable } from "../src/raft/linearizability.ts";
+import { nodeOptionsOf, UNBUNDLED_COMMAND } from "../src/run/patched-sources.ts";
 import { attempt, connect, Watcher } from "./etcd-clients.ts";
 import { EtcdLoad } from "./etcd-load.ts";
 import { COMPACTION, type Fault } from "./real-faults.ts";
@@ -40,12 +42,10 @@ export async function checkEtcdHistory(
 }
 
 /** Like {@link checkEtcdHistory}, for a broken build: it must give a stale answer, and fail in no other way. */
-export async function refuteEtcdHistory(
-  t: TestContext,
-  play: Play,
-  program: string,
-): Promise<void> {
-  await withCluster({ ...FAULTY_MACHINES, flags: COMPACTION, program }, (cluster) =>
+export async function refuteEtcdHistory(t: TestContext, play: Play, mutant: Mutant): Promise<void> {
+  const nodeOptions = [...(FAULTY_MACHINES.nodeOptions ?? []), ...nodeOptionsOf(mutant)];
+  const broken = { ...FAULTY_MACHINES, nodeOptions, program: UNBUNDLED_COMMAND };
+  await withCluster({ ...broken, flags: COMPACTION }, (cluster) =>
     assert.rejects(recordAndCheck(t, cluster, play), ({ message }: Error) => {
       t.diagnostic(message.slice(0, 200));
       return STALE_ANSWER.test(message);

@@ -1,20 +1,17 @@
 import assert from "node:assert/strict";
+import { stripTypeScriptTypes } from "node:module";
 import { test } from "node:test";
 import { KINDS } from "../src/run/kinds.ts";
-import { PatchedBuild } from "../src/run/patched-build.ts";
+import { patchedSources } from "../src/run/patched-sources.ts";
 
-test("every mutant still fits the code, although the proof runs only some", (t) => {
-  const build = new PatchedBuild(`patches-${process.pid}`);
-  t.after(() => build.remove());
+test("every mutant still fits the code, although the proof runs only some", () => {
   const problems = KINDS.flatMap(({ mutants }) =>
     mutants.flatMap((mutant) => {
       try {
-        build.apply(mutant);
+        for (const text of patchedSources(mutant).values()) stripTypeScriptTypes(text);
         return [];
       } catch (thrown) {
-        return [(thrown as Error).message];
-      } finally {
-        build.restore();
+        return [`${mutant.name}: ${(thrown as Error).message}`];
       }
     }),
   );

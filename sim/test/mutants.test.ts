@@ -4,29 +4,21 @@ import { test } from "node:test";
 import { TURNS } from "@caucus/base/testing";
 import { changedSince, withMutantsOf } from "../src/run/changed-mutants.ts";
 import { GOSSIP, KINDS, RAFT } from "../src/run/kinds.ts";
-import { PatchedBuild } from "../src/run/patched-build.ts";
+import { patchedSources } from "../src/run/patched-sources.ts";
 import { runMutants } from "../src/run/run-mutants.ts";
 import { sampledKinds } from "./sampled-mutants.ts";
 import { nextBuild } from "./two-builds.ts";
 
 const MUTANTS = KINDS.flatMap(({ mutants }) => mutants);
 
-test("there are at least twenty-six mutants, and each patch matches the build exactly once", () => {
+test("there are at least twenty-six mutants, and each patch matches its file exactly once", () => {
   assert.ok(MUTANTS.length >= 26);
-  const build = new PatchedBuild(`test-${process.pid}`);
-  try {
-    for (const mutant of [...MUTANTS, nextBuild("state"), nextBuild("build")]) {
-      build.apply(mutant);
-      build.restore();
-    }
-    const nowhere = { file: "raft/dist/src/core/raft.js", find: "no such line", replace: "" };
-    assert.throws(
-      () => build.apply({ name: "stale", patches: [nowhere] }),
-      /mutant "stale" must match .* once, not 0 times/,
-    );
-  } finally {
-    build.remove();
-  }
+  for (const mutant of [...MUTANTS, nextBuild("state"), nextBuild("build")]) patchedSources(mutant);
+  const nowhere = { file: "packages/raft/src/core/raft.ts", find: "no such line", replace: "" };
+  assert.throws(
+    () => patchedSources({ name: "stale", patches: [nowhere] }),
+    /mutant "stale" must match .* once, not 0 times/,
+  );
 });
 
 test("ten turns of the proof cover every mutant", () => {
@@ -48,7 +40,7 @@ test("a changed source file chooses the mutants that patch it, and an unknown co
 
 test("a search that runs out of time is listed, and a mutant that breaks the worker survives", async () => {
   const outcomeOf = async (replace: string) => {
-    const patch = { file: "sim/dist/src/run/seed-worker.js", find: "await simulate", replace };
+    const patch = { file: "sim/src/run/seed-worker.ts", find: "await simulate", replace };
     const kinds = [{ ...GOSSIP, mutants: [{ name: "harmless", patches: [patch] }] }];
     const lines: string[] = [];
     const print = (line: string): void => void lines.push(line);

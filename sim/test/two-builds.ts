@@ -5,12 +5,18 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { eventually } from "@caucus/base/testing";
-import { ask, type NodeProcess, type ProcessCluster, withCluster } from "@caucus/cli/testing";
+import {
+  ask,
+  CAUCUS_BIN,
+  type NodeProcess,
+  type ProcessCluster,
+  withCluster,
+} from "@caucus/cli/testing";
 import { createClient } from "@caucus/client";
 import { KNOWN_STATE_LEVEL, readAppliedPosition } from "@caucus/kv";
 import { openStorage } from "@caucus/storage";
 import { type Mutant, mutant, patchesOf } from "../src/kernel/mutant.ts";
-import { COMMAND_PACKAGES, PatchedBuild } from "../src/run/patched-build.ts";
+import { nodeOptionsOf, UNBUNDLED_COMMAND } from "../src/run/patched-sources.ts";
 
 const CLIENTS = 4;
 
@@ -44,31 +50,25 @@ export function nextBuild(meaning: TwoBuilds["meaning"]): Mutant {
     ),
     patch(
       "core/command-codec",
-      "function formatOf(command) {",
-      `function formatOf(command) { if (command.kind === "get-and-set") return ${level + 1};`,
+      "function formatOf(command: Command): number {",
+      `function formatOf(command: Command): number { if (command.kind === "get-and-set") return ${level + 1};`,
     ),
   );
 }
 
 /** Upgrades all nodes, after rolling two of them back once. Finally, the state level rises. */
 export async function upgradeUnderLoad({ log, meaning }: TwoBuilds): Promise<Upgraded> {
-  const next = new PatchedBuild(`next-${process.pid}`, COMMAND_PACKAGES);
   let upgraded: Upgraded | undefined;
-  try {
-    next.apply(nextBuild(meaning));
-    await withCluster({}, async (cluster) => {
-      const load = new TypedLoad(cluster);
-      const states = await replaceAll(cluster, next.program, KNOWN_STATE_LEVEL + 1, log)
-        .finally(() => load.end())
-        .then(() => statesOf(cluster))
-        .catch((cause) => {
-          throw new Error([cause, ...lastWordsOfStopped(cluster)].join("\n"), { cause });
-        });
-      upgraded = { requests: load.requests, failures: load.failures, states };
-    });
-  } finally {
-    next.remove();
-  }
+  await withCluster({}, async (cluster) => {
+    const load = new TypedLoad(cluster);
+    const states = await replaceAll(cluster, nextBuild(meaning), KNOWN_STATE_LEVEL + 1, log)
+      .finally(() => load.end())
+      .then(() => statesOf(cluster))
+      .catch((cause) => {
+        throw new Error([cause, ...lastWordsOfStopped(cluster)].join("\n"), { cause });
+      });
+    upgraded = { requests: load.requests, failures: load.failures, states };
+  });
   assert.ok(upgraded !== undefined);
   return upgraded;
 }
@@ -82,26 +82,25 @@ function lastWordsOfStopped({ nodes }: ProcessCluster): string[] {
 
 async function replaceAll(
   cluster: ProcessCluster,
-  program: string,
+  next: Mutant,
   level: number,
   log: TwoBuilds["log"],
 ): Promise<void> {
   const [first, second, third] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];
-  const old = first.program;
   for (const [node, build] of [
-    [first, program],
-    [second, program],
-    [second, old],
-    [first, old],
-    [first, program],
-    [second, program],
+    [first, next],
+    [second, next],
+    [second, undefined],
+    [first, undefined],
+    [first, next],
+    [second, next],
   ] as const) {
     await replace(cluster, node, build);
-    log(`node ${node.label} runs the ${build === program ? "next" : "present"} build`);
+    log(`node ${node.label} runs the ${build ? "next" : "present"} build`);
   }
   const early = await getAndSet(first);
   assert.match(early, new RegExp(`rises to ${level} .*node 3 knows only level ${level - 1}`));
-  await replace(cluster, third, program);
+  await replace(cluster, third, next);
   await eventually("the state level rises", async () => {
     const levels = await Promise.all(cluster.nodes.map(levelOf));
     assert.deepEqual(levels, [level, level, level]);
@@ -110,14 +109,17 @@ async function replaceAll(
   assert.match(await getAndSet(first), /"success":true/);
 }
 
+/** Restarts a node with the patches of `build`, or without any. */
 export async function replace(
   cluster: ProcessCluster,
   node: NodeProcess,
-  program: string,
+  build: Mutant | undefined,
 ): Promise<void> {
   const { code } = await node.kill("SIGTERM");
   assert.equal(code, 0, `node ${node.label} ended with ${code}:\n${node.output}`);
-  node.program = program;
+  node.program = build ? UNBUNDLED_COMMAND : CAUCUS_BIN;
+  const others = node.nodeOptions.filter((option) => !option.includes("patch-hook"));
+  node.nodeOptions = [...others, ...(build ? nodeOptionsOf(build) : [])];
   await node.start();
   await cluster.ready();
 }

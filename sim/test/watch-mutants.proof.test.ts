@@ -3,12 +3,12 @@ import { patchesOf } from "../src/kernel/mutant.ts";
 import { testMutants } from "./tested-mutants.ts";
 
 const [node, server] = [patchesOf("node"), patchesOf("server")];
-const CROWDS = "node/dist/test/watch-crowds.test.js";
-const HUB = "node/dist/src/watch/watch-hub.test.js";
-const STREAM = "server/dist/src/streams/watch-stream.test.js";
-const ETCD = "etcd/dist/test/watches.test.js";
+const CROWDS = "node/test/watch-crowds.test.ts";
+const HUB = "node/src/watch/watch-hub.test.ts";
+const STREAM = "server/src/streams/watch-stream.test.ts";
+const ETCD = "etcd/test/watches.test.ts";
 
-testMutants("watches", [
+testMutants([
   [
     "the last part of a revision is joined to later ones",
     CROWDS,
@@ -99,7 +99,7 @@ testMutants("watches", [
   ],
   [
     "joined events pass the end of a right",
-    "server/dist/test/server.test.js",
+    "server/test/server.test.ts",
     "no joined events",
     node("requests/store", "undefined && hold.stands()", "undefined"),
   ],

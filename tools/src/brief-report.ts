@@ -1,7 +1,6 @@
 /** What a person wants to see of thousands of tests: how far they have got, and what has failed. */
 import type { TestsStream } from "node:test";
 import { inspect } from "node:util";
-import { withSourcePositions } from "./source-positions.ts";
 
 /** A pipe can't redraw a line, so it gets one for each such share of the files. */
 const PIPE_STEPS = 10;
@@ -53,7 +52,7 @@ export class BriefReport {
   }
 
   #print(text: string): void {
-    const lines = withSourcePositions(text === "" || text.endsWith("\n") ? text : `${text}\n`);
+    const lines = text === "" || text.endsWith("\n") ? text : `${text}\n`;
     this.#output.write(this.#output.isTTY ? `${CLEAR_LINE}${lines}${this.#progress()}` : lines);
     this.#drawnMs = performance.now();
   }

@@ -1,7 +1,7 @@
 /**
- * `npm test`: builds, lints and runs the tests, and stops at the first step that fails. With paths, it
- * builds and lints only what the tests in them need. Without, the lint takes long and mostly one core, so it
- * runs beside the tests, and its result comes last.
+ * `npm test`: checks the types, lints, builds and runs the tests, and stops at the first step that fails. With
+ * paths, it does only what the tests in them need. Without, the checks take long and mostly one core, so they
+ * run beside the tests, and their result comes last.
  */
 import { execFile, spawnSync } from "node:child_process";
 import { listFiles } from "./source-tree.ts";
@@ -14,20 +14,17 @@ const BIOME = "node_modules/@biomejs/biome/bin/biome";
 /** Lacks the rules that read the whole project, which take nearly all of the linter's time. */
 const QUICK_LINT = ["ci", "--error-on-warnings", "--config-path=biome.quick.json"];
 
-const script = (name: string): string[] => [`tools/dist/src/${name}.js`];
+const BUILD = ["tools/src/build/main.ts"];
 
 function stepsOf(args: readonly string[]): (readonly string[])[] {
   const selection = parseTestArguments(args);
-  const bundles = [script("bundle-dashboard"), script("bundle-writer"), script("bundle-cli")];
-  const tests = [...script("run-tests"), ...args];
-  if (selection.pathParts.length === 0) {
-    return [[TSC, "-b"], ...bundles, tests];
-  }
+  const tests = ["tools/src/run-tests.ts", ...args];
+  if (selection.pathParts.length === 0) return [BUILD, tests];
   const { linted, projects, startsNodes } = needsOf(listFiles("."), workspacesOf("."), selection);
   return [
     [TSC, "-b", ...projects],
-    ...(startsNodes ? bundles : []),
     [BIOME, ...QUICK_LINT, ...linted],
+    ...(startsNodes ? [BUILD] : []),
     tests,
   ];
 }
@@ -37,19 +34,24 @@ function passes(step: readonly string[]): boolean {
 }
 
 function lintMeanwhile(): void {
-  execFile(process.execPath, script("lint"), { maxBuffer: 2 ** 26 }, (error, stdout, stderr) => {
-    process.stdout.write(stdout + stderr);
-    if (error === null) return;
-    console.log("FAILURE of the lint");
-    process.exitCode = 1;
-  });
+  execFile(
+    process.execPath,
+    ["tools/src/lint.ts"],
+    { maxBuffer: 2 ** 26 },
+    (error, stdout, stderr) => {
+      process.stdout.write(stdout + stderr);
+      if (error === null) return;
+      console.log("FAILURE of the types or the lint");
+      process.exitCode = 1;
+    },
+  );
 }
 
 try {
   const args = process.argv.slice(2);
   const { pathParts, suite } = parseTestArguments(args);
-  const [compile = [], ...rest] = stepsOf(args);
-  if (!passes(compile)) process.exit(1);
+  const [first = [], ...rest] = stepsOf(args);
+  if (!passes(first)) process.exit(1);
   if (suite === "short" && pathParts.length === 0) lintMeanwhile();
   if (!rest.every(passes)) process.exitCode = 1;
 } catch (error) {

@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 
 const CHECKS: readonly (readonly string[])[] = [
+  ["node_modules/typescript/bin/tsc", "-b"],
   ["node_modules/@biomejs/biome/bin/biome", "ci", "--error-on-warnings"],
   ["node_modules/typescript/bin/tsc", "-p", "tsconfig.pure.json"],
   ["node_modules/knip/bin/knip.js", "--no-progress"],

@@ -1,6 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { sourceOf } from "./test-files.ts";
 import type { TestPart } from "./test-parts.ts";
 import type { RunOutcome } from "./test-report.ts";
 
@@ -97,12 +96,12 @@ export class Pieces {
       this.#in(state, part).map((file) => {
         const { commit, skips } = this.#records[keyOf(part, file)] as FileRecord;
         const reasons = skips.length > 0 ? ` (${skips.join("; ")})` : "";
-        return `${state}: ${sourceOf(file)} on ${commit}${reasons}`;
+        return `${state}: ${file} on ${commit}${reasons}`;
       }),
     );
     if (unrun.length > UNRUN_LISTED_MAX)
       return [`not run: ${unrun.length} files of "${part.name}"`, ...ended];
-    return [...unrun.map((file) => `not run: ${sourceOf(file)}`), ...ended];
+    return [...unrun.map((file) => `not run: ${file}`), ...ended];
   }
 
   #in(state: State, part: TestPart): string[] {

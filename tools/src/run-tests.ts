@@ -1,4 +1,4 @@
-/** Runs the compiled tests of one suite, or those of a release, in all workspaces. */
+/** Runs the tests of one suite, or those of a release, in all workspaces. */
 import { spawnSync } from "node:child_process";
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
@@ -38,8 +38,7 @@ async function main(): Promise<void> {
     process.exitCode = runWithOnlyLoopback(process.argv);
     return;
   }
-  const { selected, stale } = selectTestFiles(listFiles(root), selection);
-  for (const path of stale) console.log(`not run, its source is gone (npm run fix): ${path}`);
+  const selected = selectTestFiles(listFiles(root), selection);
   if (selected.length === 0) throw new Error("no test file matches");
 
   const { minutes, suite } = selection;
@@ -48,6 +47,8 @@ async function main(): Promise<void> {
   console.log(`Samples take turn ${turn} of ${TURNS}; --turn ${turn} repeats that on any commit.`);
   const folder = mkdtempSync(join(tmpdir(), "caucus-tests-"));
   process.env["TEST_RELEASES"] ??= folder;
+  // Stripping the types of the sources takes longer than most tests.
+  process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules/.cache/compiled");
   process.env["TEST_TURN"] = String(turn);
   const failuresFile = process.env[FAILURES_FILE];
   // Tests of this runner make runs that are meant to fail.
@@ -103,12 +104,12 @@ async function runPart(part: TestPart, run: Run): Promise<boolean> {
   if (!isLong) delete process.env["NODE_EXTRA_CA_CERTS"];
   process.env["TEST_SCALE"] = String(scale);
   const timeoutMs = isLong ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
-  const execArgv = [preload(`file-deadline.js?ms=${timeoutMs}`)];
-  if (isLight(suite)) execArgv.push(preload("end-after-failure.js"));
+  const execArgv = [preload(`file-deadline.ts?ms=${timeoutMs}`)];
+  if (isLight(suite)) execArgv.push(preload("end-after-failure.ts"));
   const heavyJobs = isLong ? LONG_CONCURRENCY : PROGRAMS_CONCURRENCY;
   const jobs = run.jobs ?? (isLight(suite) ? CONCURRENCY : heavyJobs);
   const entry = (file: string): string =>
-    file.startsWith("e2e/dist/programs/") && process.env[ISOLATED] === undefined
+    file.startsWith("e2e/programs/") && process.env[ISOLATED] === undefined
       ? isolated(file, folder)
       : file;
   try {
@@ -138,7 +139,7 @@ function entryOf(group: readonly string[], spare: string): string {
 function isolated(file: string, folder: string): string {
   const path = join(folder, `${file.replaceAll("/", "-")}.mjs`);
   const lines = [
-    `import { runWithOnlyLoopback } from "${new URL("only-loopback.js", import.meta.url)}";`,
+    `import { runWithOnlyLoopback } from "${new URL("only-loopback.ts", import.meta.url)}";`,
     `process.exitCode = runWithOnlyLoopback(${JSON.stringify([process.execPath, file])});`,
   ];
   writeFileSync(path, lines.join("\n"));

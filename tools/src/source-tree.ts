@@ -1,7 +1,12 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
-const SKIPPED_DIRECTORIES: ReadonlySet<string> = new Set([".git", "node_modules", ".caucus"]);
+const SKIPPED_DIRECTORIES: ReadonlySet<string> = new Set([
+  ".git",
+  "node_modules",
+  "dist",
+  ".caucus",
+]);
 
 /**
  * All files below `root` outside the skipped directories, as sorted `/`-separated relative paths.

@@ -6,44 +6,38 @@ import {
   longestFirst,
   parseTestArguments,
   selectTestFiles,
-  sourceOf,
 } from "./test-files.ts";
 
 const PATHS = [
-  "e2e/dist/programs/vault.test.js",
   "e2e/programs/vault.test.ts",
-  "packages/kv/dist/src/core/apply.js",
-  "packages/kv/dist/src/core/apply.test.js",
+  "packages/kv/src/core/apply.ts",
   "packages/kv/src/core/apply.test.ts",
-  "packages/raft/dist/src/renamed.test.js",
-  "packages/raft/dist/test/paper.test.js",
-  "packages/raft/dist/test/soak.long.test.js",
   "packages/raft/test/paper.test.ts",
   "packages/raft/test/soak.long.test.ts",
 ];
 
-test("all compiled tests run, except long ones and those whose source is gone", () => {
-  assert.deepEqual(selectTestFiles(PATHS, { suite: "short", pathParts: [] }), {
-    selected: ["packages/kv/dist/src/core/apply.test.js", "packages/raft/dist/test/paper.test.js"],
-    stale: ["packages/raft/dist/src/renamed.test.js"],
-  });
+test("all tests run, except long ones and those of other programs", () => {
+  assert.deepEqual(selectTestFiles(PATHS, { suite: "short", pathParts: [] }), [
+    "packages/kv/src/core/apply.test.ts",
+    "packages/raft/test/paper.test.ts",
+  ]);
 });
 
 test("long tests run when asked for, alone", () => {
-  const { selected } = selectTestFiles(PATHS, { suite: "long", pathParts: [] });
-  assert.deepEqual(selected, ["packages/raft/dist/test/soak.long.test.js"]);
+  const selected = selectTestFiles(PATHS, { suite: "long", pathParts: [] });
+  assert.deepEqual(selected, ["packages/raft/test/soak.long.test.ts"]);
 });
 
 test("tests of other programs run when asked for, alone", () => {
-  const { selected } = selectTestFiles(PATHS, parseTestArguments(["--programs"]));
-  assert.deepEqual(selected, ["e2e/dist/programs/vault.test.js"]);
+  const selected = selectTestFiles(PATHS, parseTestArguments(["--programs"]));
+  assert.deepEqual(selected, ["e2e/programs/vault.test.ts"]);
   assert.throws(() => parseTestArguments(["--programs", "--long"]), /second option --long/);
 });
 
 for (const part of ["packages/kv", "./packages/kv/src/core/apply.test.ts", "core/apply"]) {
   test(`${part} selects by path`, () => {
-    const { selected } = selectTestFiles(PATHS, parseTestArguments([part]));
-    assert.deepEqual(selected, ["packages/kv/dist/src/core/apply.test.js"]);
+    const selected = selectTestFiles(PATHS, parseTestArguments([part]));
+    assert.deepEqual(selected, ["packages/kv/src/core/apply.test.ts"]);
   });
 }
 
@@ -72,10 +66,6 @@ test("each file is in one suite, and npm test also finds a test of real processe
   assert.equal(suitesOf("compat/test/upgrade.proof", "compat"), "proof");
 });
 
-test("the source of a compiled file has the same path without dist", () => {
-  assert.equal(sourceOf("sim/dist/src/main.js"), "sim/src/main.ts");
-});
-
 test("files of the workspaces that depend on others come first, each in the given order", () => {
   const files = ["packages/cli/a.js", "packages/cli/b.js", "packages/kv/c.js", "sim/d.js"];
   assert.deepEqual(longestFirst(files, ["packages/kv", "packages/cli", "sim"]), [
@@ -87,9 +77,9 @@ test("files of the workspaces that depend on others come first, each in the give
 });
 
 test("each file is in one group, and one with a hook or an await of its own is alone", () => {
-  const plain = Array.from({ length: 25 }, (_, number) => `a/dist/${number}`);
-  const alone = ["a/dist/after(end);", "a/dist/const x = await y;", "b/dist/1"];
-  const groups = groupFiles([...plain, ...alone], (path) => path.slice("a/dist/".length));
+  const plain = Array.from({ length: 25 }, (_, number) => `a/src/${number}`);
+  const alone = ["a/src/after(end);", "a/src/const x = await y;", "b/src/1"];
+  const groups = groupFiles([...plain, ...alone], (path) => path.slice("a/src/".length));
   assert.deepEqual(
     groups.map(({ length }) => length),
     [9, 8, 8, 1, 1, 1],

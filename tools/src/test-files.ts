@@ -85,18 +85,6 @@ export interface TestArguments extends TestSelection {
   readonly isVerbose: boolean;
 }
 
-export interface TestFiles {
-  /** Compiled test files, relative to the repository, in the order of the given paths. */
-  readonly selected: readonly string[];
-  /** Compiled test files whose source is gone. They are never run. */
-  readonly stale: readonly string[];
-}
-
-/** The source of a compiled file: `a/dist/test/b.js` comes from `a/test/b.ts`. */
-export function sourceOf(compiled: string): string {
-  return compiled.replace(/(^|\/)dist\//, "$1").replace(/\.js$/, ".ts");
-}
-
 export function isSelected(source: string, { pathParts, suite }: TestSelection): boolean {
   const own = suite === "release" ? suite : suiteOf(source);
   if (pathParts.length === 0) return own === suite;
@@ -108,20 +96,11 @@ export function isSelected(source: string, { pathParts, suite }: TestSelection):
 /**
  * Selects the test files to run from `paths`, which are all files of the repository, `/`-separated.
  */
-export function selectTestFiles(paths: readonly string[], selection: TestSelection): TestFiles {
-  const known = new Set(paths);
-  const selected: string[] = [];
-  const stale: string[] = [];
-  for (const path of paths) {
-    if (!/(^|\/)dist\/.*\.test\.js$/.test(path)) continue;
-    const source = sourceOf(path);
-    if (!known.has(source)) {
-      stale.push(path);
-      continue;
-    }
-    if (isSelected(source, selection)) selected.push(path);
-  }
-  return { selected, stale };
+export function selectTestFiles(
+  paths: readonly string[],
+  selection: TestSelection,
+): readonly string[] {
+  return paths.filter((path) => path.endsWith(".test.ts") && isSelected(path, selection));
 }
 
 /** Reads the arguments of `npm test`. Throws for an unknown option and names the allowed ones. */
@@ -146,8 +125,7 @@ export function parseTestArguments(args: readonly string[]): TestArguments {
     throw new Error(`--turn must be an integer from 1 to ${TURNS}, not "${turn}"`);
   return {
     suite,
-    // Accept a compiled path, or one that starts with ./, in place of the source path.
-    pathParts: positionals.map((arg) => sourceOf(arg.replace(/^\.\//, ""))),
+    pathParts: positionals.map((arg) => arg.replace(/^\.\//, "")),
     minutes: numberOf("minutes", 10_000),
     scale: numberOf("scale", 1) ?? 0.1,
     turn: numberOf("turn", TURNS),
@@ -170,7 +148,7 @@ export function longestFirst(
 }
 
 const GROUP_FILES_MAX = 10;
-/** Hooks and awaits at the top level of a compiled file would affect the tests of other files. */
+/** Hooks and awaits at the top level of a file would affect the tests of other files. */
 const NEEDS_OWN_PROCESS = /^(before|after)(Each)?\(|^(\S.*[ (])?await /m;
 
 /**
@@ -182,7 +160,7 @@ export function groupFiles(
   textOf: (path: string) => string,
 ): readonly (readonly string[])[] {
   const families = Map.groupBy(files, (path) =>
-    NEEDS_OWN_PROCESS.test(textOf(path)) ? path : path.replace(/\/dist\/.*/, ""),
+    NEEDS_OWN_PROCESS.test(textOf(path)) ? path : /^(packages\/)?[^/]+/.exec(path)?.[0],
   );
   return [...families.values()].flatMap((paths) => {
     const length = Math.ceil(paths.length / GROUP_FILES_MAX);

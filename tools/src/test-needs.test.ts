@@ -21,6 +21,6 @@ test("tests in a process need their workspace, and those of real nodes the comma
   assert.equal(needs("cli/src").startsNodes, false);
   assert.deepEqual(needs("--long", "quorum").linted, ["packages/raft/test"]);
   const { projects, startsNodes } = needs("e2e/cluster");
-  assert.deepEqual([projects, startsNodes], [["packages/cli", "e2e"], true]);
+  assert.deepEqual([projects, startsNodes], [["e2e"], true]);
   assert.throws(() => needs("nothing"), /no test file matches/);
 });

@@ -1,7 +1,7 @@
 import { dirname } from "node:path/posix";
-import { isSelected, type TestSelection } from "./test-files.ts";
+import { selectTestFiles, type TestSelection } from "./test-files.ts";
 
-/** What must be built and linted before some tests can run. */
+/** What must be checked and built before some tests can run. */
 export interface TestNeeds {
   /** Workspaces. The compiler adds those that they refer to. */
   readonly projects: readonly string[];
@@ -21,15 +21,11 @@ export function needsOf(
   workspaces: readonly string[],
   selection: TestSelection,
 ): TestNeeds {
-  const tests = paths.filter(
-    (path) => path.endsWith(".test.ts") && !path.includes("/dist/") && isSelected(path, selection),
-  );
+  const tests = selectTestFiles(paths, selection);
   if (tests.length === 0) throw new Error("no test file matches");
   const startsNodes = tests.some((path) => STARTS_NODES.test(path));
-  const projects = workspaces.filter(
-    (folder) =>
-      (startsNodes && folder === "packages/cli") ||
-      tests.some((path) => path.startsWith(`${folder}/`)),
+  const projects = workspaces.filter((folder) =>
+    tests.some((path) => path.startsWith(`${folder}/`)),
   );
   return { projects, startsNodes, linted: [...new Set(tests.map((path) => dirname(path)))] };
 }

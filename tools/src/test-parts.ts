@@ -1,18 +1,18 @@
 /** A run consists of parts, each with one suite and one scale. Only that of a release has several. */
 import { readFileSync } from "node:fs";
-import { type Suite, sourceOf, suiteOf, type TestArguments } from "./test-files.ts";
+import { type Suite, suiteOf, type TestArguments } from "./test-files.ts";
 
 export interface TestPart {
   readonly name: string;
   readonly suite: Suite;
   readonly scale: number;
-  /** Compiled files, relative to the repository. */
+  /** Relative to the repository. */
   readonly files: readonly string[];
 }
 
 const GUARANTEES = "docs/guarantees.md";
 /** Node's runner judges a script without tests by its exit code. */
-const LINT = "tools/dist/src/lint.js";
+const LINT = "tools/src/lint.ts";
 
 export function partsOf(
   files: readonly string[],
@@ -20,9 +20,8 @@ export function partsOf(
 ): readonly TestPart[] {
   if (suite !== "release") return [{ name: suite, suite, scale, files }];
   const guarantees = readFileSync(GUARANTEES, "utf8");
-  const isCited = (file: string): boolean => guarantees.includes(`(../${sourceOf(file)})`);
-  const filesOf = (wanted: Suite): string[] =>
-    files.filter((file) => suiteOf(sourceOf(file)) === wanted);
+  const isCited = (file: string): boolean => guarantees.includes(`(../${file})`);
+  const filesOf = (wanted: Suite): string[] => files.filter((file) => suiteOf(file) === wanted);
   const lint = pathParts.length === 0 ? [LINT] : [];
   const long = filesOf("long");
   const parts: TestPart[] = [

@@ -2,8 +2,6 @@ import { relative, resolve } from "node:path";
 import { run, type TestsStream } from "node:test";
 import { spec } from "node:test/reporters";
 import { BriefReport } from "./brief-report.ts";
-import { withSourcePositions } from "./source-positions.ts";
-import { sourceOf } from "./test-files.ts";
 
 const SLOWEST_SHOWN = 10;
 const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo) (\d+)$/;
@@ -125,14 +123,14 @@ export class TestReport {
     const slowest = [...this.#secondsByFile].sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_SHOWN);
     console.log("\nSlowest test files:");
     for (const [path, seconds] of slowest) {
-      console.log(`${seconds.toFixed(1).padStart(7)} s  ${sourceOf(path)}`);
+      console.log(`${seconds.toFixed(1).padStart(7)} s  ${path}`);
     }
   }
 }
 
 async function listAll(events: TestsStream): Promise<void> {
   const report = events.compose(new spec());
-  for await (const text of report) process.stdout.write(withSourcePositions(String(text)));
+  for await (const text of report) process.stdout.write(text);
 }
 
 function add(sums: Map<string, number>, name: string, amount: number): void {

@@ -13,13 +13,13 @@ interface Step {
 
 const node = process.execPath;
 const STEPS: readonly Step[] = [
-  { name: "lint, format and purity", command: [node, "tools/dist/src/lint.js"] },
-  { name: "rules of the repository", command: [node, "tools/dist/src/tidy.js"] },
-  { name: "tests", command: [node, "tools/dist/src/run-tests.js"] },
-  { name: "tests of real processes", command: [node, "tools/dist/src/run-tests.js", "--e2e"] },
+  { name: "types, lint, format and purity", command: [node, "tools/src/lint.ts"] },
+  { name: "rules of the repository", command: [node, "tools/src/tidy.ts"] },
+  { name: "tests", command: [node, "tools/src/run-tests.ts"] },
+  { name: "tests of real processes", command: [node, "tools/src/run-tests.ts", "--e2e"] },
   {
     name: `simulation of ${SIMULATED_SEEDS} seeds`,
-    command: [node, "sim/dist/src/main.js", "--seeds", String(SIMULATED_SEEDS)],
+    command: [node, "sim/src/main.ts", "--seeds", String(SIMULATED_SEEDS)],
   },
 ];
 

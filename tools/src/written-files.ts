@@ -9,22 +9,13 @@ import type { Problem } from "./tidy/repository.ts";
 /** The program that prints each file. */
 type Programs = ReadonlyMap<string, readonly string[]>;
 
-/**
- * Source files. Generating them requires only this package, because other packages do not compile
- * without them.
- */
+/** Source files. The programs of the pages import them, so they come first. */
 export const SOURCES: Programs = new Map([
-  [
-    "packages/client/src/answers/cluster-answers.ts",
-    ["tools/dist/src/client-answers.js", "cluster"],
-  ],
-  ["packages/client/src/answers/state-answers.ts", ["tools/dist/src/client-answers.js", "state"]],
-  ["packages/client/src/answers/load-answers.ts", ["tools/dist/src/client-answers.js", "load"]],
-  ["packages/client/src/answers/auth-answers.ts", ["tools/dist/src/client-answers.js", "auth"]],
-  [
-    "packages/client/src/answers/service-answers.ts",
-    ["tools/dist/src/client-answers.js", "service"],
-  ],
+  ["packages/client/src/answers/cluster-answers.ts", ["tools/src/client-answers.ts", "cluster"]],
+  ["packages/client/src/answers/state-answers.ts", ["tools/src/client-answers.ts", "state"]],
+  ["packages/client/src/answers/load-answers.ts", ["tools/src/client-answers.ts", "load"]],
+  ["packages/client/src/answers/auth-answers.ts", ["tools/src/client-answers.ts", "auth"]],
+  ["packages/client/src/answers/service-answers.ts", ["tools/src/client-answers.ts", "service"]],
 ]);
 
 const DEPLOYMENT = [
@@ -37,18 +28,18 @@ const DEPLOYMENT = [
   "deploy/kubernetes/rollout-guard.yaml",
 ];
 
-/** Documentation and files for deployment. Generating them requires a complete build. */
+/** Documentation and files for deployment. */
 export const PAGES: Programs = new Map<string, readonly string[]>([
-  ["docs/operating/configuration.md", ["packages/cli/dist/src/main.js", "config", "reference"]],
-  ["docs/reference/commands.md", ["packages/cli/dist/reference/print-page.js", "commands"]],
-  ["docs/reference/memory-sizes.md", ["packages/cli/dist/reference/print-page.js", "memory"]],
-  ["docs/reference/routes.md", ["packages/cli/dist/reference/print-page.js", "routes"]],
-  ["docs/performance.md", ["bench/dist/src/results/print-results.js"]],
-  ["docs/performance.svg", ["bench/dist/src/results/print-results.js", "chart"]],
-  ...DEPLOYMENT.map((path) => [path, ["deploy/dist/src/print-file.js", path]] as const),
+  ["docs/operating/configuration.md", ["packages/cli/src/main.ts", "config", "reference"]],
+  ["docs/reference/commands.md", ["packages/cli/reference/print-page.ts", "commands"]],
+  ["docs/reference/memory-sizes.md", ["packages/cli/reference/print-page.ts", "memory"]],
+  ["docs/reference/routes.md", ["packages/cli/reference/print-page.ts", "routes"]],
+  ["docs/performance.md", ["bench/src/results/print-results.ts"]],
+  ["docs/performance.svg", ["bench/src/results/print-results.ts", "chart"]],
+  ...DEPLOYMENT.map((path) => [path, ["deploy/src/print-file.ts", path]] as const),
 ]);
 
-/** Files that differ from what their program prints. Requires a complete build. */
+/** Files that differ from what their program prints. */
 export function outdatedFiles(): Problem[] {
   return differences(
     new Map([...SOURCES, ...PAGES]),

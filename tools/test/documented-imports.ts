@@ -6,7 +6,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { eventually, freePortRow } from "@caucus/base/testing";
 
-export const ROOT: string = resolve(import.meta.dirname, "../../..");
+export const ROOT: string = resolve(import.meta.dirname, "../..");
 const IN_TESTS = "docs/guides/typescript.md";
 
 /** Lets the test send bursts through the guide's member, or have it die between applying a command and replying. */

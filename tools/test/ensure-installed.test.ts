@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { after, beforeEach, test } from "node:test";
 
-const SCRIPT = resolve(import.meta.dirname, "../../ensure-installed.mjs");
+const SCRIPT = resolve(import.meta.dirname, "../ensure-installed.mjs");
 
 const OTHER_PLATFORM = { version: "1.0.0", optional: true, os: ["no-such-os"] };
 const LOCK = {

@@ -7,7 +7,7 @@ import { after, before, describe, it, type TestContext } from "node:test";
 import { needs } from "@caucus/base/testing";
 import { prepareMac, removeRocksBuild, runOnMac } from "./mac/imitation.ts";
 
-const ROOT = resolve(import.meta.dirname, "../../..");
+const ROOT = resolve(import.meta.dirname, "../..");
 const NAMED = ["Linux", "/proc", "/dev/full", "127.0.0.2", "strace", "unshare", "rocksdb", "lmdb"];
 const PRINT_NEEDS = `node --input-type=module -e '
   import { needs } from "@caucus/base/testing";

@@ -3,10 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { ENTRIES } from "../src/release/stage-entries.ts";
 
-const PAGE = readFileSync(
-  new URL("../../../docs/reference/typescript.md", import.meta.url),
-  "utf8",
-);
+const PAGE = readFileSync(new URL("../../docs/reference/typescript.md", import.meta.url), "utf8");
 const namesIn = (cell = "") => [...cell.matchAll(/`([\w./]+)`/g)].map(([, name = ""]) => name);
 
 /** The names in the first and the second cell of each row. */

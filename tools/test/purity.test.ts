@@ -20,7 +20,7 @@ import { dependencyArrows } from "../src/tidy/arrows.ts";
 import { bannedWords } from "../src/tidy/banned-words.ts";
 import { Repository } from "../src/tidy/repository.ts";
 
-const root = resolve(import.meta.dirname, "../../..");
+const root = resolve(import.meta.dirname, "../..");
 const CORE_FILE = "packages/raft/src/core/identity.ts";
 const original = readFileSync(join(root, CORE_FILE), "utf8");
 

@@ -15,13 +15,13 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { PUBLISHED as folders, stagePackage } from "../src/release/stage-package.ts";
+import { PUBLISHED as folders, stagePublished } from "../src/release/stage-package.ts";
 
-const ROOT = resolve(import.meta.dirname, "../../..");
+const ROOT = resolve(import.meta.dirname, "../..");
 const REPOSITORY = "https://git.example/caucus";
 
 const project = mkdtempSync(join(tmpdir(), "caucus-stranger-"));
@@ -31,7 +31,7 @@ const modules = join(project, "node_modules");
 const installed = (folder: string): string => join(modules, "@caucus", folder.slice(9));
 
 before(() => {
-  for (const folder of folders) stagePackage(ROOT, folder, installed(folder), REPOSITORY);
+  for (const folder of folders) stagePublished(folder, installed(folder), REPOSITORY);
   // Link the dependencies that npm would fetch, because they are already installed here.
   for (const name of readdirSync(join(ROOT, "node_modules"))) {
     if (name !== "@caucus") symlinkSync(join(ROOT, "node_modules", name), join(modules, name));
@@ -41,19 +41,14 @@ before(() => {
 after(() => rmSync(project, { recursive: true, force: true }));
 
 for (const folder of folders) {
-  test(`${folder} has its licence, the sources of its maps, no tests, and links that lead somewhere`, () => {
+  test(`${folder} has its licence, no tests or sources, and links that lead somewhere`, () => {
     const target = installed(folder);
     const files = readdirSync(target, { recursive: true, encoding: "utf8" });
     for (const name of ["LICENSE", "NOTICE", "README.md"]) assert.ok(files.includes(name), name);
     assert.deepEqual(
-      files.filter((file) => /\.test\./.test(file)),
+      files.filter((file) => /\.test\.|(?<!\.d)\.ts$/.test(file)),
       [],
     );
-    for (const file of files.filter((name) => name.endsWith(".map"))) {
-      const path = join(target, file);
-      const { sources } = JSON.parse(readFileSync(path, "utf8")) as { sources: string[] };
-      for (const source of sources) assert.ok(existsSync(join(dirname(path), source)), file);
-    }
     const readme = readFileSync(join(target, "README.md"), "utf8");
     for (const [, link = ""] of readme.matchAll(/\]\(([^)#\s]+)/g)) {
       const path = /^https:\/\/git\.example\/caucus\/blob\/v[^/]+\/(.*)$/.exec(link)?.[1];

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Repository } from "../src/tidy/repository.ts";
 import { RULES } from "../src/tidy/rules.ts";
 
-const repository = Repository.read(resolve(import.meta.dirname, "../../.."));
+const repository = Repository.read(resolve(import.meta.dirname, "../.."));
 
 for (const [name, rule] of RULES) {
   // Leftovers of an earlier build are not the fault of the sources. `npm run verify` reports them.

@@ -6,7 +6,7 @@ import { dirname, join, resolve } from "node:path";
 import { after, test } from "node:test";
 import { needs } from "@caucus/base/testing";
 
-const SCRIPT = resolve(import.meta.dirname, "../src/run-tests.js");
+const SCRIPT = resolve(import.meta.dirname, "../src/run-tests.ts");
 
 const project = mkdtempSync(join(tmpdir(), "caucus-run-tests-"));
 after(() => rmSync(project, { recursive: true, force: true }));
@@ -31,17 +31,15 @@ writeTest("lacking", PASSES.replace("()", `${JSON.stringify(needs("no-such-progr
 writeTest(
   "cluster",
   `import { test } from "node:test";
-  import { withCluster } from "${new URL("../../../packages/cli/dist/testing/index.js", import.meta.url)}";
+  import { withCluster } from "${new URL("../../packages/cli/testing/index.ts", import.meta.url)}";
   test("breaks", () => withCluster({ size: 1 }, async (cluster) => {
     cluster.keepOnFailure("history", () => [{ put: 1 }]);
     throw new Error("why");
   }));`,
 );
-write("a/dist/src/gone.test.js", FAILS);
 
 function writeTest(name: string, text: string): void {
   write(`a/src/${name}.test.ts`, text);
-  write(`a/dist/src/${name}.test.js`, text);
 }
 
 function write(path: string, text: string): void {
@@ -73,7 +71,7 @@ test("passing files end with 0, totals and the slowest files", () => {
 test("outside of CI, a run shows its progress and its failures, and no test that has passed", () => {
   const { output } = runTests("good", "bad");
   assert.match(output, /^100 % after \d+ s: 2 run, 1 failed$/m);
-  assert.match(output, /^✖ breaks\n {2}Error: why\n +at .*bad\.test\.js/m);
+  assert.match(output, /^✖ breaks\n {2}Error: why\n +at .*bad\.test\.ts/m);
   assert.doesNotMatch(output, /holds/);
   const inCi = runWith({ CI: "true" }, "good").output;
   assert.match(inCi, /✔ holds/);
@@ -88,12 +86,11 @@ test("the summary says where a failed cluster has left its logs and records", ()
   assert.match(readFileSync(join(folder, "node-1.log"), "utf8"), /leader/);
 });
 
-test("a failing test ends with 1, and a file that is gone is named and not run", () => {
+test("a failing test ends with 1", () => {
   const { status, output } = runTests("good", "bad");
   assert.equal(status, 1);
   assert.match(output, /^# pass 1$/m);
   assert.match(output, /^# fail 1$/m);
-  assert.match(output, /source is gone.*gone\.test\.js/);
 });
 
 test("the summary gives the cause of each failure, also of an error that comes after its test", () => {
@@ -105,7 +102,7 @@ test("the summary gives the cause of each failure, also of an error that comes a
   assert.match(output, /^FAILURE .*"holds".*Error: reset/m);
   assert.match(
     output,
-    /^FAILURE .*late\.test\.js: its process ended with 1; the last test to begin was "holds"$/m,
+    /^FAILURE .*late\.test\.ts: its process ended with 1; the last test to begin was "holds"$/m,
   );
 });
 

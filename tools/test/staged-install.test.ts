@@ -25,11 +25,11 @@ test("the examples of the docs compile and run against an install, and their com
   mkdirSync(join(project, "node_modules/@types"));
   for (const name of ["@nxtedition", "lmdb", "etcd3", "consul", "@types/node"])
     symlinkSync(join(ROOT, "node_modules", name), join(project, "node_modules", name));
-  await node(ROOT, "tools/dist/src/release/stage-install.js", "--target", installed);
+  await node(ROOT, "tools/src/release/stage-install.ts", "--target", installed);
   const files = readdirSync(installed, { recursive: true, encoding: "utf8" });
   assert.deepEqual(
     files.filter((path) =>
-      /\.map$|fastify\/(test|docs)$|grpc-js$|(yaml|migrate)\/.*\.d\.ts$/.test(path),
+      /\.map$|(?<!\.d)\.ts$|fastify\/(test|docs)$|grpc-js$|(yaml|migrate)\/.*\.d\.ts$/.test(path),
     ),
     [],
   );

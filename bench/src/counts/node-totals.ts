@@ -12,7 +12,7 @@ const ANSWER_MS_MAX = 10_000;
 
 /** The options of Node.js with which a node answers `totalsOf`. */
 export function probeOptions(folder: string): readonly string[] {
-  return ["--import", `${new URL("./probe.js", import.meta.url)}?${encodeURIComponent(folder)}`];
+  return ["--import", `${new URL("./probe.ts", import.meta.url)}?${encodeURIComponent(folder)}`];
 }
 
 /** What a node has done since its start. */

@@ -21,7 +21,7 @@ export class Bystander implements Disposable {
 
   private constructor(system: System) {
     this.#system = system;
-    this.#child = fork(new URL("./bystander-process.js", import.meta.url), [`${portOf(system)}`]);
+    this.#child = fork(new URL("./bystander-process.ts", import.meta.url), [`${portOf(system)}`]);
   }
 
   async beside(work: () => Promise<unknown>): Promise<BystanderTimes> {

@@ -8,8 +8,8 @@ test("costs are shares of the time in which something ran", () => {
   const profile: CpuProfile = {
     nodes: [
       { id: 1, callFrame: frame("(idle)", "") },
-      { id: 2, callFrame: frame("step", "file:///x/packages/raft/dist/src/core/step.js") },
-      { id: 3, callFrame: frame("step", "file:///x/packages/raft/dist/src/core/step.js") },
+      { id: 2, callFrame: frame("step", "file:///x/packages/raft/src/core/step.ts") },
+      { id: 3, callFrame: frame("step", "file:///x/packages/raft/src/core/step.ts") },
       { id: 4, callFrame: frame("write", "node:internal/streams/writable") },
     ],
     samples: [1, 2, 3, 4],
@@ -19,7 +19,7 @@ test("costs are shares of the time in which something ran", () => {
     { name: "@caucus/raft", share: 0.75 },
     { name: "node:streams", share: 0.25 },
   ]);
-  assert.equal(costsBy(profile, functionOf)[0]?.name, "step core/step.js:10 [@caucus/raft]");
+  assert.equal(costsBy(profile, functionOf)[0]?.name, "step core/step.ts:10 [@caucus/raft]");
 });
 
 test("a package is named as it is installed", () => {

@@ -4,7 +4,7 @@ import { TABLES } from "./page-tables.ts";
 import { ratioChart } from "./ratio-chart.ts";
 import { type Results, readResults } from "./results.ts";
 
-const PAGE = new URL("../../../../docs/performance.md", import.meta.url);
+const PAGE = new URL("../../../docs/performance.md", import.meta.url);
 
 function pageOf(results: Results): string {
   let page = readFileSync(PAGE, "utf8");

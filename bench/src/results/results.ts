@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { medianOf } from "../report/median.ts";
 import type { Comparison } from "../runs/fresh-runs.ts";
 
-export const RESULTS_FILE: URL = new URL("../../../results.json", import.meta.url);
+export const RESULTS_FILE: URL = new URL("../../results.json", import.meta.url);
 
 /** The arguments of `npm run bench` behind each part of the results. */
 export const COMMANDS = {

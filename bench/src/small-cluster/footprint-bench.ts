@@ -56,7 +56,9 @@ export async function benchFootprint(args: readonly string[]): Promise<void> {
 export function hasCachedCode(): boolean {
   const { arch, platform, version, versions } = process;
   const name = `node-${version}-${versions.v8}-${platform}-${arch}.cache`;
-  return existsSync(new URL(`../../../../packages/cli/dist/bundle/${name}`, import.meta.url));
+  return existsSync(
+    new URL(`../../../dist/node_modules/@caucus/cli/bundle/${name}`, import.meta.url),
+  );
 }
 
 async function measureMemory(turn: Turn, system: System): Promise<void> {

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { freePorts } from "@caucus/base/testing";
 import {
   ask,
-  CAUCUS_BIN,
   type NodeProcess,
   ProcessCluster,
   type ProcessClusterOptions,
@@ -29,13 +28,17 @@ const CAUCUS_REQUESTS: Requests = {
   localRead: (key) => ({ method: "GET", path: `/api/read/${key}` }),
 };
 
-/** The `caucus` command of a built checkout. Default: this one. */
-export function programIn(checkout?: string): string {
-  return checkout === undefined ? CAUCUS_BIN : join(checkout, "packages/cli/bin/caucus.js");
+/**
+ * The `caucus` command of a built checkout, by default this one. It is the one that users install, since a checkout's
+ * own first looks for changed sources. Releases before 0.11.0 have only their own.
+ */
+export function programIn(checkout: string = join(import.meta.dirname, "../../..")): string {
+  const built = join(checkout, "dist/node_modules/@caucus/cli/bin/caucus.js");
+  return existsSync(built) ? built : join(checkout, "packages/cli/bin/caucus.js");
 }
 
 export function ownName(): string {
-  const manifest = new URL("../../../package.json", import.meta.url);
+  const manifest = new URL("../../package.json", import.meta.url);
   return `caucus ${(JSON.parse(readFileSync(manifest, "utf8")) as { version: string }).version}`;
 }
 

@@ -8,7 +8,7 @@ import type { Endpoint } from "@caucus/cli/testing";
 import { ConsulApi } from "../consul-api.ts";
 import { firstDifference } from "../random-calls.ts";
 
-export const RECORDED: URL = new URL("../../../consul/acl/recorded-rights.txt", import.meta.url);
+export const RECORDED: URL = new URL("./recorded-rights.txt", import.meta.url);
 /** The name of the node that is asked, in both systems. */
 export const OWN_NODE = "node-1";
 

@@ -55,8 +55,8 @@ export async function startDeleting(options: ProcessClusterOptions = {}): Promis
   const etcd = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const cluster = await RegistryCluster.start({
     size: 3,
-    program: join(CAUCUS_BIN, "../../dist/src/main.js"),
-    nodeOptions: ["--import", new URL("./held-slices.js", import.meta.url).href],
+    program: join(CAUCUS_BIN, "../../src/main.ts"),
+    nodeOptions: ["--import", new URL("./held-slices.ts", import.meta.url).href],
     formedBy: (all, at) => ["--join", all.join(), "--etcd-addr", `${etcd[at]}`],
     ...options,
   });

@@ -5,7 +5,7 @@ import { RegistryCluster } from "@caucus/cli/testing";
 import { createClient } from "@caucus/client";
 import { launchBrowser, visit } from "./visit.ts";
 
-const PICTURE = fileURLToPath(new URL("../../../../docs/dashboard.png", import.meta.url));
+const PICTURE = fileURLToPath(new URL("../../../docs/dashboard.png", import.meta.url));
 const LOAD_MS = 60_000;
 
 await using cluster = await RegistryCluster.start({ size: 3 });

@@ -36,7 +36,7 @@ export type OpenApiPaths = Readonly<Record<string, Readonly<Record<string, Opera
 type Message = ReturnType<typeof allMethods>[number]["about"]["input"];
 
 /** Written from the routes that a node declares; a test keeps it current. */
-const REFERENCE = new URL("../../../../docs/reference/routes.md", import.meta.url);
+const REFERENCE = new URL("../../../docs/reference/routes.md", import.meta.url);
 const KEYS = ["app/", "app/a", "app/a", "app/new", "app/hid", "app/hid/1", "hid", "hid/1", "a"];
 const SERVICES = ["api", "web", "lone", "hid", "HID"];
 const NODES = ["open", "hid", "node-1", "agent"];

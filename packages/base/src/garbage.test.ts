@@ -5,7 +5,7 @@ import { Worker } from "node:worker_threads";
 
 /** The most that dead buffers hold in a thread that makes 300 MB of them, and hardly any objects. */
 async function peakMb(collects: boolean): Promise<number> {
-  const program = `import(${JSON.stringify(import.meta.resolve("./garbage.js"))}).then((garbage) => {
+  const program = `import(${JSON.stringify(import.meta.resolve("./garbage.ts"))}).then((garbage) => {
     let peak = 0;
     for (let made = 0; made < 600; made++) {
       Buffer.allocUnsafeSlow(500_000);

@@ -1,9 +1,9 @@
 /** Runs in each thread of a member, and ends the process once the writer thread has answered. */
 const TRACE = `
-import { writeSync } from "node:fs";
+import { readFileSync, writeSync } from "node:fs";
 import Module from "node:module";
 import { isMainThread } from "node:worker_threads";
-if (!isMainThread && process.argv[1].includes("/bundle/")) writeSync(1, "bundled: writer\\n");
+if (!isMainThread && !readFileSync(process.argv[1], "utf8").includes('from "../')) writeSync(1, "bundled: writer\\n");
 process.on("worker", (worker) => worker.once("message", () => {
   if (!Object.keys(Module._cache).join().includes("/fastify/")) writeSync(1, "bundled: node\\n");
   process.kill(process.pid, "SIGTERM");

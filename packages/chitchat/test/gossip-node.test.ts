@@ -285,7 +285,7 @@ interface RecordedSnapshot {
 }
 
 test("the JSON of a state is the recorded one, byte for byte", () => {
-  const url = new URL("../../test/fixtures/state_example.json", import.meta.url);
+  const url = new URL("./fixtures/state_example.json", import.meta.url);
   const text = readFileSync(url, "utf8").trim();
   const recorded = JSON.parse(text) as RecordedSnapshot;
   const toSnapshotId = (json: JsonId) => ({

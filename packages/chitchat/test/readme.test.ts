@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { freePorts } from "@caucus/base/testing";
 import { createChitchat } from "../src/index.ts";
 
-const packageUrl = new URL("../../", import.meta.url);
+const packageUrl = new URL("../", import.meta.url);
 
 test("the example of the README runs, and says what it should", async () => {
   const readme = readFileSync(new URL("README.md", packageUrl), "utf8");

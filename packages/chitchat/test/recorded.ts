@@ -60,7 +60,7 @@ export type DeltaOp =
 const STATUSES: readonly KeyStatus[] = ["set", "delete", "delete-after-ttl"];
 
 export function readFixture(name: "vectors" | "scenarios"): unknown[] {
-  const url = new URL(`../../test/fixtures/${name}.json`, import.meta.url);
+  const url = new URL(`./fixtures/${name}.json`, import.meta.url);
   return JSON.parse(readFileSync(url, "utf8")) as unknown[];
 }
 

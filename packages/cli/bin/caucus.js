@@ -49,44 +49,54 @@ if (process.argv[2] === "node") {
   });
 }
 
-const MAIN = "../dist/src/main.js";
-/** The same program, which starts faster (tools/src/bundle-cli.ts). */
-const BUNDLE = "../dist/bundle/caucus.js";
-/** The same for `caucus node`, and what V8 has compiled of it. The package on its own lacks them. */
-const NODE_BUNDLE = "../dist/bundle/node.js";
-// V8 accepts code that another patch release of Node.js has compiled, and then crashes.
-const NODE_CODE = `../dist/bundle/node-${process.version}-${process.versions.v8}-${process.platform}-${process.arch}.cache`;
-
 const urlOf = (path) => new URL(path, import.meta.url);
+const SOURCE = urlOf("../src/main.ts");
+const isCheckout = existsSync(SOURCE);
+const BUILT = isCheckout ? "../../../dist/node_modules/@caucus/cli/" : "../";
+/** The same program as one file, which starts faster (tools/src/build/bundle-cli.ts). */
+const BUNDLE = urlOf(`${BUILT}bundle/caucus.js`);
+/** The same for `caucus node`, and what V8 has compiled of it. */
+const NODE_BUNDLE = urlOf(`${BUILT}bundle/node.js`);
+// V8 accepts code that another patch release of Node.js has compiled, and then crashes.
+const NODE_CODE = urlOf(
+  `${BUILT}bundle/node-${process.version}-${process.versions.v8}-${process.platform}-${process.arch}.cache`,
+);
 
 /** When a file was written; -Infinity if it does not exist, also if its path leads through a file. */
-const writtenMs = (path) => statSync(urlOf(path), { throwIfNoEntry: false })?.mtimeMs ?? -Infinity;
+const writtenMs = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? -Infinity;
 
-/** In a checkout, the compiler or npm may have run alone since a bundle was made. */
-const isCurrent = (bundle, packages) =>
-  packages.every(
-    (name) => writtenMs(bundle) > writtenMs(`../../${name}/dist/tsconfig.tsbuildinfo`),
+/** Whether a checkout has no build, or a source or library has changed since. A folder changes when it loses a file. */
+function isStale() {
+  const root = `${import.meta.dirname}/../../..`;
+  const builtMs = writtenMs(`${root}/dist/.built`);
+  const hasChanged = (folder) =>
+    writtenMs(folder) > builtMs ||
+    readdirSync(folder, { withFileTypes: true }).some((entry) =>
+      entry.isDirectory()
+        ? hasChanged(`${folder}/${entry.name}`)
+        : !entry.name.endsWith(".test.ts") && writtenMs(`${folder}/${entry.name}`) > builtMs,
+    );
+  return (
+    writtenMs(`${root}/node_modules/.package-lock.json`) > builtMs ||
+    readdirSync(`${root}/packages`)
+      .map((name) => `${root}/packages/${name}/src`)
+      .some((folder) => existsSync(folder) && hasChanged(folder))
   );
-
-const hasNodeBundle = () =>
-  writtenMs(NODE_BUNDLE) > writtenMs("../../../node_modules/.package-lock.json") &&
-  isCurrent(NODE_BUNDLE, readdirSync(urlOf("../..")));
+}
 
 function runNodeBundle() {
   const { Script } = process.getBuiltinModule("node:vm");
-  const url = urlOf(NODE_BUNDLE);
-  const cachedData = existsSync(urlOf(NODE_CODE)) ? readFileSync(urlOf(NODE_CODE)) : undefined;
-  const options = { filename: url.href, cachedData };
-  return new Script(readFileSync(url, "utf8"), options).runInThisContext()(url.href);
+  const cachedData = existsSync(NODE_CODE) ? readFileSync(NODE_CODE) : undefined;
+  const options = { filename: NODE_BUNDLE.href, cachedData };
+  return new Script(readFileSync(NODE_BUNDLE, "utf8"), options).runInThisContext()(
+    NODE_BUNDLE.href,
+  );
 }
 
-if (process.argv[2] === "node" && !process.sourceMapsEnabled && hasNodeBundle()) {
+if (isCheckout && (process.sourceMapsEnabled || isStale())) {
+  await import(SOURCE.href);
+} else if (process.argv[2] === "node" && !process.sourceMapsEnabled) {
   await runNodeBundle();
-} else if (isCurrent(BUNDLE, ["base", "client", "cli-base", "daemon", "migrate", "cli"])) {
-  await import(BUNDLE);
-} else if (writtenMs(MAIN) > -Infinity) {
-  await import(MAIN);
 } else {
-  process.stderr.write("caucus: not built yet; run npm run build first\n");
-  process.exitCode = 1;
+  await import(BUNDLE.href);
 }

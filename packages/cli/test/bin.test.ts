@@ -4,8 +4,7 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
-  rmSync,
+  mkdtempDisposableSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
@@ -15,63 +14,59 @@ import { test } from "node:test";
 import { CAUCUS_BIN } from "../testing/caucus-process.ts";
 import { scratchFolder } from "../testing/index.ts";
 
-const MAIN = "cli/dist/src/main.js";
-const BUNDLE = "cli/dist/bundle/caucus.js";
-const NODE_BUNDLE = "cli/dist/bundle/node.js";
-const NODE_CODE = `cli/dist/bundle/node-${process.version}-${process.versions.v8}-${process.platform}-${process.arch}.cache`;
-const COMPILED = "client/dist/tsconfig.tsbuildinfo";
+const SOURCE = "packages/cli/src/main.ts";
+const BUILT = "dist/node_modules/@caucus/cli";
+const BUNDLE = `${BUILT}/bundle/caucus.js`;
+const NODE_BUNDLE = `${BUILT}/bundle/node.js`;
+const NODE_CODE = `${BUILT}/bundle/node-${process.version}-${process.versions.v8}-${process.platform}-${process.arch}.cache`;
+const BUILD = [BUNDLE, NODE_BUNDLE, NODE_CODE, "dist/.built"];
 
-/** Runs bin/caucus.js beside files that print their names, the oldest first. */
-function runBeside(...files: readonly string[]): string {
-  const packages = mkdtempSync(join(tmpdir(), "caucus-test-"));
-  try {
-    cpSync(dirname(CAUCUS_BIN), join(packages, "cli/bin"), { recursive: true });
-    for (const [seconds, file] of files.entries()) {
-      const path = join(packages, file);
-      mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, `process.stdout.write("${file}"); () => {}`);
-      utimesSync(path, seconds, seconds);
-    }
-    const ran = spawnSync(process.execPath, [join(packages, "cli/bin/caucus.js"), "node"]);
-    return `${ran.status} ${ran.stdout}${ran.stderr}`;
-  } finally {
-    rmSync(packages, { recursive: true });
+/** Runs the command of `folder` beside files that print their names, the oldest first. */
+function runBeside(files: readonly string[], command = "node", folder = "packages/cli"): string {
+  using root = mkdtempDisposableSync(join(tmpdir(), "caucus-test-"));
+  cpSync(dirname(CAUCUS_BIN), join(root.path, folder, "bin"), { recursive: true });
+  for (const [seconds, file] of files.entries()) {
+    const path = join(root.path, file);
+    const isNew = !existsSync(dirname(path));
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, `process.stdout.write("${file}"); () => {}`);
+    utimesSync(path, seconds, seconds);
+    utimesSync(dirname(path), 0, isNew ? seconds : 0);
   }
+  const ran = spawnSync(process.execPath, [join(root.path, folder, "bin/caucus.js"), command]);
+  return `${ran.status} ${ran.stdout}${ran.stderr}`;
 }
 
-test("bin/caucus.js says what to run when nothing is built", () => {
-  assert.equal(runBeside(), "1 caucus: not built yet; run npm run build first\n");
+test("a checkout runs its bundles, but its sources if they or a library have changed since the build", () => {
+  assert.equal(runBeside([SOURCE, ...BUILD], "kv"), `0 ${BUNDLE}`);
+  assert.equal(runBeside([SOURCE, ...BUILD]), `0 ${NODE_BUNDLE}`, "even if V8 can't use the code");
+  for (const changed of ["packages/raft/src/log.ts", "node_modules/.package-lock.json", SOURCE])
+    assert.equal(runBeside([SOURCE, ...BUILD, changed]), `0 ${SOURCE}`, changed);
+  for (const harmless of ["packages/.DS_Store", "packages/cli/src/main.test.ts"])
+    assert.equal(runBeside([SOURCE, ...BUILD, harmless]), `0 ${NODE_BUNDLE}`, harmless);
 });
 
-test("bin/caucus.js starts the bundle, unless the compiler has run since it was made", () => {
-  assert.equal(runBeside(BUNDLE, MAIN), `0 ${BUNDLE}`, "as npm installs it");
-  assert.equal(runBeside(MAIN, COMPILED, BUNDLE), `0 ${BUNDLE}`);
-  assert.equal(runBeside(MAIN, BUNDLE, COMPILED), `0 ${MAIN}`);
-  assert.equal(runBeside(MAIN, COMPILED), `0 ${MAIN}`);
+test("a checkout runs its sources if no build has ended", () => {
+  assert.equal(runBeside([SOURCE]), `0 ${SOURCE}`);
+  assert.equal(runBeside([SOURCE, BUNDLE, NODE_BUNDLE]), `0 ${SOURCE}`);
 });
 
-test("a node starts from its own bundle, even if V8 can't use the compiled code, but never from an old one", () => {
-  const built = [MAIN, NODE_BUNDLE, BUNDLE, NODE_CODE];
-  assert.equal(runBeside(...built), `0 ${NODE_BUNDLE}`);
-  assert.equal(runBeside(...built, "raft/dist/tsconfig.tsbuildinfo"), `0 ${BUNDLE}`);
-});
-
-test("a node starts although a file lies among the packages", () => {
-  assert.equal(runBeside(MAIN, NODE_BUNDLE, BUNDLE, ".DS_Store"), `0 ${NODE_BUNDLE}`);
+test("an install runs its bundles, whatever their dates", () => {
+  assert.equal(runBeside([NODE_BUNDLE, `${BUILT}/src/main.js`], "node", BUILT), `0 ${NODE_BUNDLE}`);
 });
 
 test("only the Node.js that has compiled a node's code is given that code", (t) => {
-  const packages = scratchFolder(t);
-  cpSync(dirname(CAUCUS_BIN), join(packages, "cli/bin"), { recursive: true });
-  mkdirSync(dirname(join(packages, NODE_BUNDLE)), { recursive: true });
-  assert.ok(existsSync(join(CAUCUS_BIN, "../../..", NODE_CODE)), "the build uses this name");
-  for (const file of [NODE_BUNDLE, NODE_CODE]) writeFileSync(join(packages, file), "");
+  const root = scratchFolder(t);
+  cpSync(dirname(CAUCUS_BIN), join(root, BUILT, "bin"), { recursive: true });
+  mkdirSync(dirname(join(root, NODE_BUNDLE)), { recursive: true });
+  assert.ok(existsSync(join(CAUCUS_BIN, "../../../..", NODE_CODE)), "the build uses this name");
+  for (const file of [NODE_BUNDLE, NODE_CODE]) writeFileSync(join(root, file), "");
   const getsCode = (change: string): string => {
     const spy = `${change}; process.getBuiltinModule("vm").Script = function (_, { cachedData }) {
       return { runInThisContext: () => () => process.stdout.write(String(cachedData !== undefined)) } }`;
     const args = [
       `--import=data:text/javascript,${spy}`,
-      join(packages, "cli/bin/caucus.js"),
+      join(root, BUILT, "bin/caucus.js"),
       "node",
     ];
     return String(spawnSync(process.execPath, args).stdout);

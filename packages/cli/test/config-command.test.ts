@@ -75,7 +75,7 @@ describe("caucus config show", () => {
 
 describe("caucus config reference", () => {
   it("is docs/operating/configuration.md, which npm run fix writes", async () => {
-    const page = new URL("../../../../docs/operating/configuration.md", import.meta.url);
+    const page = new URL("../../../docs/operating/configuration.md", import.meta.url);
     assert.equal((await runCommand(["config", "reference"])).out, readFileSync(page, "utf8"));
   });
 });

@@ -9,7 +9,7 @@ import { CAUCUS_BIN, startCaucus, startProgram } from "../testing/caucus-process
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 import { withClient } from "../testing/served-client.ts";
 
-const INSTALLED_BIN = fileURLToPath(new URL("../../../../bin/caucus.js", import.meta.url));
+const INSTALLED_BIN = fileURLToPath(new URL("../../../bin/caucus.js", import.meta.url));
 
 /** Options with which Node.js runs `first` before our code, and prints at its end whether it has a debugger. */
 function reporting(t: TestContext, first = ""): { NODE_OPTIONS: string } {
@@ -83,7 +83,7 @@ test(
   "the processes of startCluster never take SIGUSR1, and the application keeps its own",
   needs("Linux", "/proc"),
   async () => {
-    const script = `const { startCluster } = await import("${new URL("../src/index.js", import.meta.url)}");
+    const script = `const { startCluster } = await import("${new URL("../src/index.ts", import.meta.url)}");
       await startCluster({ size: 1 });
       console.log("listeners:", process.listenerCount("SIGUSR1"));
       process.stdin.resume();`;

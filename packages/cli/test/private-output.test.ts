@@ -117,8 +117,8 @@ test("another user's file keeps its mode, and is refused only if all can reach i
     // The checkout may be closed to that user, so it changes only once the command is loaded.
     const asNobody = `"${process.execPath}" --input-type=module -e '
       const [, url, ...argv] = process.argv;
-      const { runCaucus } = await import(new URL("../src/run-caucus.js", url));
-      const { COMMANDS, loadAll } = await import(new URL("../src/commands.js", url));
+      const { runCaucus } = await import(new URL("../src/run-caucus.ts", url));
+      const { COMMANDS, loadAll } = await import(new URL("../src/commands.ts", url));
       const { writeSync } = await import("node:fs");
       await loadAll(COMMANDS);
       process.setuid(65534);

@@ -9,7 +9,7 @@ const PAGES = { commands: commandsPage, "memory-sizes": memoryPage, routes: rout
 
 for (const [name, print] of Object.entries(PAGES)) {
   test(`docs/reference/${name}.md is what npm run fix writes`, async () => {
-    const page = new URL(`../../../../docs/reference/${name}.md`, import.meta.url);
+    const page = new URL(`../../../docs/reference/${name}.md`, import.meta.url);
     assert.equal(readFileSync(page, "utf8"), await print());
   });
 }

@@ -94,7 +94,7 @@ test("a wrong option, or a node that can't start, rejects with its cause", async
 
 test("neither a process nor a folder outlives a host that is killed, or a start that fails", async (t) => {
   const TMPDIR = await folderOf(t);
-  const program = `import { startCluster, startNode } from "${new URL("../src/index.js", import.meta.url)}";
+  const program = `import { startCluster, startNode } from "${new URL("../src/index.ts", import.meta.url)}";
     await startCluster({ heartbeatMs: -1 }).catch(() => {});
     const [frozen, down, inMemory] = await Promise.all([startNode(), startNode(), startNode({ storage: "memory" })]);
     process.kill(frozen.pid, "SIGSTOP");
@@ -182,7 +182,7 @@ async function folderOf(t: TestContext): Promise<string> {
 }
 
 test("after Ctrl+C, a node serves its application's clean-up, and ends with that application", async () => {
-  const program = `const { startNode } = await import("${new URL("../src/index.js", import.meta.url)}");
+  const program = `const { startNode } = await import("${new URL("../src/index.ts", import.meta.url)}");
     const node = await startNode({ storage: "memory" });
     await node.ready();
     process.once("SIGINT", async () => {

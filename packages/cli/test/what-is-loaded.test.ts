@@ -12,7 +12,7 @@ import { knownVariables } from "../src/known-variables.ts";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
-const main = fileURLToPath(new URL("../src/main.js", import.meta.url));
+const main = fileURLToPath(new URL("../src/main.ts", import.meta.url));
 
 function packagesLoadedBy(...argv: readonly string[]): Promise<ReadonlySet<string>> {
   return packagesLoadedIn((env) => promisify(execFile)(process.execPath, [main, ...argv], { env }));
@@ -33,7 +33,7 @@ async function packagesLoadedIn(
     // The defaults of a package are numbers for the flags, and import nothing else of it.
     const urls = result
       .map(({ url }) => url)
-      .filter((url) => !url.endsWith("etcd/dist/src/defaults.js"));
+      .filter((url) => !url.endsWith("etcd/src/defaults.ts"));
     return new Set(
       urls.flatMap((url) => /(?:packages|node_modules)\/([^/]+)/.exec(url)?.[1] ?? []),
     );
@@ -63,7 +63,7 @@ test("a command that asks a cluster loads no node, no server and no parser of fi
 
 test("no documented variable makes a client command load the server", async () => {
   const pages = ["operating/configuration", "reference/commands"].map((page) =>
-    readFileSync(new URL(`../../../../docs/${page}.md`, import.meta.url), "utf8"),
+    readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), "utf8"),
   );
   const known = await knownVariables(COMMANDS);
   const documented: string[] = pages.join().match(/\bCAUCUS_[A-Z_]+\b/g) ?? [];

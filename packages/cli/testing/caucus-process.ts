@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { eventually } from "@caucus/base/testing";
 
-export const CAUCUS_BIN: string = fileURLToPath(new URL("../../bin/caucus.js", import.meta.url));
+export const CAUCUS_BIN: string = fileURLToPath(new URL("../bin/caucus.js", import.meta.url));
 
 export interface ProcessEnd {
   readonly code: number | null;

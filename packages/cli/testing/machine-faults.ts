@@ -27,7 +27,7 @@ export interface Lags {
 /** The options of a cluster on whose nodes {@link setFaults} works. */
 export const FAULTY_MACHINES: ProcessClusterOptions = {
   ports: "separate",
-  nodeOptions: ["--import", new URL("./fault-hooks.js", import.meta.url).href],
+  nodeOptions: ["--import", new URL("./fault-hooks.ts", import.meta.url).href],
 };
 
 /** Replaces the faults of a running node. Resolves once they are in force. */

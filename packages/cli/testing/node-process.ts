@@ -25,10 +25,10 @@ export class NodeProcess implements NodePlace {
   readonly apiAddress: string;
   readonly rpcAddress: string;
   readonly dataDirectory: string;
-  /** Both may be changed for the next process. */
+  /** These may be changed for the next process. */
   flags: readonly string[];
   tls: Endpoint["tls"];
-  readonly nodeOptions: readonly string[];
+  nodeOptions: readonly string[];
   /**
    * The script that the node's next process runs: bin/caucus.js of this build or of another one.
    */

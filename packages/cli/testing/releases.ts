@@ -28,7 +28,7 @@ export const RELEASES: readonly Release[] = [
   LAST_RELEASE,
 ];
 
-const ROOT = resolve(import.meta.dirname, "../../../..");
+const ROOT = resolve(import.meta.dirname, "../../..");
 
 function runIn(cwd: string, file: string, ...args: string[]): Promise<unknown> {
   return promisify(execFile)(file, args, { cwd, maxBuffer: 64 * 1_024 * 1_024 });

@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 import { createClient, nodeTransport, webTransport } from "../src/index.ts";
 import { deadEndpoint, startFakeNode } from "./fake-node.ts";
 
-const CLIENT = new URL("../src/index.js", import.meta.url).href;
+const CLIENT = new URL("../src/index.ts", import.meta.url).href;
 const NO_KEY = { status: 404, body: { code: "not_found", message: "no key" } };
 
 /** Runs a program that imports the client after `before`. Returns what it prints. */
@@ -108,7 +108,9 @@ test("a page without a bundler needs only two more packages in its import map", 
   const packages = new Set<string>();
   for (const file of files) {
     const code = readFileSync(new URL(file), "utf8");
-    for (const [, name = ""] of code.matchAll(/^(?:import|export) [^;]*?from "(.+)";$/gm)) {
+    for (const [, name = ""] of code.matchAll(
+      /^(?:import|export) (?!type )[^;]*?from "(.+)";$/gm,
+    )) {
       if (name.startsWith(".")) files.add(new URL(name, file).href);
       else packages.add(name);
     }

@@ -1,2 +1,2 @@
 /** The built files of the dashboard. This is all that a node loads of the package. */
-export const SITE: URL = new URL("../site/", import.meta.url);
+export const SITE: URL = new URL("../dist/site/", import.meta.url);

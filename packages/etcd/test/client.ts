@@ -49,7 +49,7 @@ export async function must(
 }
 
 const PROTOS = loadSync(["rpc.proto", "lock.proto", "election.proto", "health.proto"], {
-  includeDirs: [fileURLToPath(new URL("../../proto", import.meta.url))],
+  includeDirs: [fileURLToPath(new URL("../proto", import.meta.url))],
   ...{ keepCase: true, longs: String, enums: String, bytes: String },
 });
 

@@ -129,7 +129,7 @@ describe("the gateway", () => {
 
   it("publishes the metrics that are documented", async () => {
     const page = readFileSync(
-      new URL("../../../../docs/operating/metrics.md", import.meta.url),
+      new URL("../../../docs/operating/metrics.md", import.meta.url),
       "utf8",
     );
     const named = (text: string, pattern: RegExp): Set<string> =>

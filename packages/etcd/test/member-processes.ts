@@ -44,7 +44,7 @@ export async function forkMembers(
 }
 
 async function forkMember(t: TestContext, options: object): Promise<MemberProcess> {
-  const child = fork(new URL("member-process.js", import.meta.url), [JSON.stringify(options)]);
+  const child = fork(new URL("member-process.ts", import.meta.url), [JSON.stringify(options)]);
   const exited = once(child, "exit");
   const kill = async (): Promise<void> => {
     child.kill("SIGKILL");

@@ -13,7 +13,7 @@ export interface Row {
 }
 
 export function fixture(name: string): URL {
-  return new URL(`../../test/fixtures/${name}`, import.meta.url);
+  return new URL(`./fixtures/${name}`, import.meta.url);
 }
 
 /** The rows under each heading. They begin with an empty store. */

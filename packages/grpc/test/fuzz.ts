@@ -39,7 +39,7 @@ function markReached({ functions, url }: Profiler.ScriptCoverage): void {
 async function hasNewCoverage(of: "batch" | "sample"): Promise<boolean> {
   const { result } = await inspector.post("Profiler.takePreciseCoverage");
   const before = features.size;
-  for (const script of result.filter(({ url }) => /grpc\/dist\/src\/(core|wire)\//.test(url))) {
+  for (const script of result.filter(({ url }) => /grpc\/src\/(core|wire)\//.test(url))) {
     const { size } = features;
     for (const { count, endOffset, startOffset } of script.functions.flatMap((it) => it.ranges))
       features.add(

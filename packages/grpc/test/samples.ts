@@ -13,7 +13,7 @@ export interface Sample {
   readonly seed: number;
 }
 
-const FIXTURE = new URL("../../test/fixtures/traffic.json", import.meta.url);
+const FIXTURE = new URL("./fixtures/traffic.json", import.meta.url);
 
 /** All that etcdctl, etcd, gRPC for C, grpc-js and nghttp2 have sent on one connection each. */
 export const RECORDED: readonly Sample[] = JSON.parse(readFileSync(FIXTURE, "utf8")).map(

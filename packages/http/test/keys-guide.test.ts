@@ -8,7 +8,7 @@ import { needs } from "@caucus/base/testing";
 import { createHttpServer } from "../src/index.ts";
 import { createFakeKvService } from "../testing/index.ts";
 
-const GUIDE = new URL("../../../../docs/guides/keys.md", import.meta.url);
+const GUIDE = new URL("../../../docs/guides/keys.md", import.meta.url);
 /** Any failure ends the script, also an HTTP status. */
 const STRICT = `set -eu
 curl() { command curl -sS --fail-with-body "$@"; echo; }

@@ -12,7 +12,7 @@ import { type Api, createApi } from "./api.ts";
 import { withGossip } from "./gossip-api.ts";
 import { root, serveSecured } from "./secured-api.ts";
 
-const DOCUMENT = new URL("../../../../docs/operating/metrics.md", import.meta.url);
+const DOCUMENT = new URL("../../../docs/operating/metrics.md", import.meta.url);
 
 const COUNTS: NodeCounts = {
   watches: { open: 21, behind: 22 },

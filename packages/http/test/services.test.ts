@@ -316,7 +316,7 @@ test("H22: the metrics of the registry are documented, and count what the lists 
   await call("PUT /api/services/counted/instances/counted", TTL);
   const { text } = await node.api.get("/metrics/prometheus");
   const page = await readFile(
-    new URL("../../../../docs/operating/metrics.md", import.meta.url),
+    new URL("../../../docs/operating/metrics.md", import.meta.url),
     "utf8",
   );
   const pairs = (from: string, pattern: RegExp) =>

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { createApi } from "./api.ts";
 
-const GUIDE = new URL("../../../../docs/guides/keys.md", import.meta.url);
+const GUIDE = new URL("../../../docs/guides/keys.md", import.meta.url);
 
 /** A curl command with its answer in the next block. The body and the URL are quoted or not. */
 const EXAMPLE = /```sh\ncurl ([^`]*)```\s+```json\n(.*?)```/gs;

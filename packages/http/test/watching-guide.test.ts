@@ -9,7 +9,7 @@ import { createHttpServer } from "../src/index.ts";
 import { createFakeKvService } from "../testing/index.ts";
 
 const SECTIONS = ["guides/keys.md", "reference/http-api.md"]
-  .map((path) => readFileSync(new URL(`../../../../docs/${path}`, import.meta.url), "utf8"))
+  .map((path) => readFileSync(new URL(`../../../docs/${path}`, import.meta.url), "utf8"))
   .map((page) => page.split("\n## Watches\n")[1])
   .join("");
 

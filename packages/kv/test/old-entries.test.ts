@@ -19,7 +19,7 @@ interface Recorded {
  * never change: a new meaning needs a new state level.
  */
 test("K31: entries of Caucus 0.1.0 give the state that they gave there, byte for byte", () => {
-  const url = new URL("../../test/fixtures/caucus-0.1.0.json", import.meta.url);
+  const url = new URL("./fixtures/caucus-0.1.0.json", import.meta.url);
   const { checksums, entries } = JSON.parse(readFileSync(url, "utf8")) as Recorded;
   const store = new MapStateStore();
   for (const [place, entry] of entries.entries()) {

@@ -14,7 +14,7 @@ import { get, isReady, put, type TestNode, until, withNodes } from "./test-clust
  * 0.1.0. The fixture holds its files in base64.
  */
 async function unpackOldDirectory(): Promise<string> {
-  const url = new URL("../../test/fixtures/directory-0.1.0.json", import.meta.url);
+  const url = new URL("./fixtures/directory-0.1.0.json", import.meta.url);
   const files = JSON.parse(readFileSync(url, "utf8")) as Readonly<Record<string, string>>;
   const directory = await mkdtemp(join(tmpdir(), "caucus-old-"));
   for (const [name, text] of Object.entries(files)) {

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { eventually } from "@caucus/base/testing";
 
-const packageUrl = new URL("../../", import.meta.url);
+const packageUrl = new URL("../", import.meta.url);
 
 test("the counter of the README counts on one member, and is read on all", async (context) => {
   const readme = readFileSync(new URL("README.md", packageUrl), "utf8");

@@ -207,7 +207,7 @@ test("T19: close lets open calls end within its grace, then cuts them", async ()
 });
 
 test("T19: after close nothing keeps the process alive", async () => {
-  const path = fileURLToPath(new URL("close-child.js", import.meta.url));
+  const path = fileURLToPath(new URL("close-child.ts", import.meta.url));
   const child = spawn(process.execPath, [path], { stdio: "inherit" });
   stops.push(() => void child.kill("SIGKILL"));
   const deadline = setTimeout(() => child.kill("SIGKILL"), 60_000);

@@ -20,7 +20,7 @@ export type ProgramLine =
   | { readonly kind: "failed"; readonly message: string };
 
 export const WRITER_PROGRAM: string = fileURLToPath(
-  new URL("./writer-program.js", import.meta.url),
+  new URL("./writer-program.ts", import.meta.url),
 );
 
 export interface Program {

@@ -24,12 +24,12 @@ function whyNoTrace(engine: EngineName): string | false {
 const FLUSHES = {
   rocksdb: {
     calls: [/f(data)?sync\(\d+<[^>]*\/db\/\d+\.log>/],
-    patch: ["rocksdb/rocks-batch-writer.js", "{ sync }", "{ sync: false }"],
+    patch: ["rocksdb/rocks-batch-writer.ts", "{ sync }", "{ sync: false }"],
   },
   lmdb: {
     // First the pages, then the meta page that refers to them.
     calls: [/f(data)?sync\(\d+<[^>]*\/db\/data\.mdb>/, /pwrite64\(O_DSYNC<[^>]*\/db\/data\.mdb>/],
-    patch: ["lmdb/environment.js", "overlappingSync: false", "noSync: true"],
+    patch: ["lmdb/environment.ts", "overlappingSync: false", "noSync: true"],
   },
 } as const;
 

@@ -59,7 +59,7 @@ test("S4: a file of LMDB that is old, cut, changed or gone is refused, without a
       await assert.rejects(opening, { code: "poisoned", message });
     }
     await writeFile(path, sound);
-    const trial = join(import.meta.dirname, "../src/lmdb/trial-program.js");
+    const trial = join(import.meta.dirname, "../src/lmdb/trial-program.ts");
     assert.equal(spawnSync(process.execPath, [trial, join(directory, "db")]).status, 0);
     await writeFile(join(directory, "db", "owner", "data.mdb"), "this one does not matter");
     await whileOpen("lmdb", directory, ({ logStore }) =>

@@ -9,7 +9,7 @@ import { flush, records, withStorage } from "./with-storage.ts";
 
 async function open({ readers }: OpenedStorage, name: string) {
   assert.ok(await readers?.start());
-  const functions = [{ module: import.meta.resolve("./reader-tasks.js"), name }];
+  const functions = [{ module: import.meta.resolve("./reader-tasks.ts"), name }];
   return readers?.open({ functions, input: undefined }, () => {}) ?? assert.fail();
 }
 

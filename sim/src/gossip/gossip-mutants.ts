@@ -102,11 +102,7 @@ const APPLYING: readonly Mutant[] = [
     "older version of a key stored",
     // Three checks keep an old version out. The first is in the decoder, which skips what is known.
     chitchat("core/gossip-node", ", this.#newsAbove);", ");"),
-    chitchat(
-      "core/node-state",
-      "({ version, status }) => version > floor &&",
-      "({ version, status }) => version > 0n &&",
-    ),
+    chitchat("core/node-state", "version > floor &&", "version > 0n &&"),
     chitchat("core/node-state", "if (held !== undefined && held.version >= version)", "if (false)"),
   ),
   mutant(

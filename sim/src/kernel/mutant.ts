@@ -1,8 +1,8 @@
-/** A piece of the built code and its replacement. */
+/** A piece of source text and its replacement. */
 export interface Patch {
-  /** Path within the build, relative to the packages folder. */
+  /** Relative to the repository. */
   readonly file: string;
-  /** Must occur exactly once in the file. */
+  /** Must occur exactly once in the file. White space does not count. */
   readonly find: string;
   readonly replace: string;
 }
@@ -19,5 +19,6 @@ export function mutant(name: string, ...patches: readonly Patch[]): Mutant {
 
 /** Returns a function that patches files of one package: `patchesOf("kv")("core/apply", …)`. */
 export function patchesOf(folder: string): (file: string, find: string, replace: string) => Patch {
-  return (file, find, replace) => ({ file: `${folder}/dist/src/${file}.js`, find, replace });
+  const root = folder === "sim" ? folder : `packages/${folder}`;
+  return (file, find, replace) => ({ file: `${root}/src/${file}.ts`, find, replace });
 }

@@ -127,7 +127,7 @@ const SNAPSHOTS: readonly Mutant[] = [
     kv(
       "wire/snapshot-codec",
       'from "@caucus/base";',
-      'from "@caucus/base";\nimport { decodeSession, encodeSession } from "./session-codec.js";',
+      'from "@caucus/base";\nimport { decodeSession, encodeSession } from "./session-codec.ts";',
     ),
   ),
 ];

@@ -97,9 +97,8 @@ const REPLICATION: readonly Mutant[] = [
     "leader counts its own log before fsync",
     raft(
       "core/roles/leader",
-      "const matchOf = (key) => leader.progress.get(key)?.storedIndex() ?? 0;",
-      "const matchOf = (key) => key === raft.self ? raft.log.lastIndex" +
-        " : (leader.progress.get(key)?.storedIndex() ?? 0);",
+      "leader.progress.get(key)?.storedIndex() ?? 0;",
+      "key === raft.self ? raft.log.lastIndex : (leader.progress.get(key)?.storedIndex() ?? 0);",
     ),
   ),
   mutant(
@@ -159,10 +158,8 @@ const REPLICATION: readonly Mutant[] = [
     "reply counted under another key",
     raft(
       "core/roles/leader",
-      "export function handleAppendReply(raft, leader, message) {\n" +
-        "    const progress = leader.progress.get(message.from);",
-      "export function handleAppendReply(raft, leader, message) {\n" +
-        "    const progress = leader.progress.get(raft.configuration().voters.at(-1));",
+      "message: AppendReply): void { const progress = leader.progress.get(message.from);",
+      "message: AppendReply): void { const progress = leader.progress.get(raft.configuration().voters.at(-1));",
     ),
   ),
 ];

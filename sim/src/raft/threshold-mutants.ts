@@ -47,7 +47,7 @@ const HISTORY_AHEAD: readonly Mutant[] = [
     "history ahead is taken for complete once begun",
     kv(
       "core/history/history-ahead",
-      "let piece = [];",
+      "let piece: StateChange[] = [];",
       "if (store.get(from)) return; let piece = [];",
     ),
   ),

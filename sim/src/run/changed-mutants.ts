@@ -16,11 +16,10 @@ export function changedSince(commit: string): readonly string[] {
   ];
 }
 
-/** Keeps the mutants that patch the build of one of these source files. */
+/** Keeps the mutants that patch one of these source files. */
 export function withMutantsOf(sources: readonly string[], kind: SimulationKind): SimulationKind {
-  const built = new Set(
-    sources.map((path) => path.replace(/^(?:packages\/)?([^/]+)\/(.*)\.ts$/, "$1/dist/$2.js")),
+  const mutants = kind.mutants.filter(({ patches }) =>
+    patches.some(({ file }) => sources.includes(file)),
   );
-  const mutants = kind.mutants.filter(({ patches }) => patches.some(({ file }) => built.has(file)));
   return { ...kind, mutants };
 }

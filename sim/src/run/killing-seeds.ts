@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 
-const FILE = new URL("../../../killing-seeds.json", import.meta.url);
+const FILE = new URL("../../killing-seeds.json", import.meta.url);
 
 export function readKillingSeeds(): Map<string, number> {
   return new Map(Object.entries(JSON.parse(readFileSync(FILE, "utf8")) as Record<string, number>));

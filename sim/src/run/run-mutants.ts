@@ -1,7 +1,6 @@
 import type { Mutant } from "../kernel/mutant.ts";
 import type { SimulationKind, SimulationResult } from "../kernel/simulation-kind.ts";
 import { readKillingSeeds, recordKillingSeed } from "./killing-seeds.ts";
-import { PatchedBuild } from "./patched-build.ts";
 import { runSeedProcesses } from "./seed-processes.ts";
 
 /** Each mutant must be caught within this many seeds. */
@@ -54,15 +53,15 @@ export async function runMutants(options: MutantOptions): Promise<boolean> {
   const working = new Set<Hunt["kind"]>();
   let endMs = Number.POSITIVE_INFINITY;
   const isLate = (): boolean => performance.now() >= endMs;
-  const follow = async (hunt: Hunt, build: PatchedBuild): Promise<void> => {
+  const follow = async (hunt: Hunt): Promise<void> => {
     const { name } = hunt.mutant;
     if (!hunt.isRecorded) endMs = Math.min(endMs, performance.now() + searchMs);
     if (isLate()) return void unfinished.push(`UNFINISHED: ${name}, before seed ${hunt.from}`);
-    const { last, problem } = await runHunt(hunt, build, steps, isLate);
+    const { last, problem } = await runHunt(hunt, steps, isLate);
     if (last?.violation !== undefined) {
       const { message, property } = last.violation;
       const isTrusted = hunt.isRecorded && working.has(hunt.kind);
-      if (!isTrusted && !(await passesUnchanged(hunt.kind, last.seed, build, steps))) {
+      if (!isTrusted && !(await passesUnchanged(hunt.kind, last.seed, steps))) {
         return void survivors.push(`UNPROVEN: ${name}: seed ${last.seed} fails without it too`);
       }
       working.add(hunt.kind);
@@ -76,17 +75,10 @@ export async function runMutants(options: MutantOptions): Promise<boolean> {
       survivors.push(`SURVIVED: ${name}: ${problem ?? `${MUTANT_SEEDS_MAX} seeds found nothing`}`);
     } else waiting.push({ ...hunt, from, seeds: TURN_SEEDS, isRecorded: false });
   };
-  const work = async (job: number): Promise<void> => {
-    const build = new PatchedBuild(`${process.pid}-${job}`);
-    try {
-      for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-        await follow(next, build);
-      }
-    } finally {
-      build.remove();
-    }
+  const work = async (): Promise<void> => {
+    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) await follow(next);
   };
-  await Promise.all(Array.from({ length: options.jobs }, (_, job) => work(job)));
+  await Promise.all(Array.from({ length: options.jobs }, work));
   print(`\n${count - survivors.length - unfinished.length} of ${count} mutants killed.`);
   for (const line of [...stale, ...unfinished, ...survivors]) print(line);
   if (stale.length + unfinished.length > 0) {
@@ -110,16 +102,14 @@ function recordedHunts({ kinds, only = "" }: MutantOptions): Hunt[] {
 /** Runs seeds until one catches the mutant. `problem` is a failure of the worker itself. */
 async function runHunt(
   { from, kind, mutant, seeds }: Hunt,
-  build: PatchedBuild,
   steps: number,
   isLate: () => boolean,
 ): Promise<{ last: SimulationResult | undefined; problem: string | undefined }> {
-  build.apply(mutant);
   let last: SimulationResult | undefined;
   const problem = await runSeedProcesses(
     { kind, from, seeds, steps, jobs: 1 },
     {
-      worker: build.worker,
+      mutant,
       silenceMs: SILENCE_MS,
       onResult(result) {
         last = result;
@@ -127,7 +117,6 @@ async function runHunt(
       },
     },
   );
-  build.restore();
   return { last, problem };
 }
 
@@ -135,14 +124,12 @@ async function runHunt(
 async function passesUnchanged(
   kind: SimulationKind["name"],
   seed: number,
-  build: PatchedBuild,
   steps: number,
 ): Promise<boolean> {
   let hasPassed = false;
   await runSeedProcesses(
     { kind, from: seed, seeds: 1, steps, jobs: 1 },
     {
-      worker: build.worker,
       silenceMs: SILENCE_MS,
       onResult({ violation }) {
         hasPassed = violation === undefined;

@@ -2,7 +2,9 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import type { Mutant } from "../kernel/mutant.ts";
 import type { SimulationKind, SimulationResult } from "../kernel/simulation-kind.ts";
+import { nodeOptionsOf } from "./patched-sources.ts";
 
 export interface SeedRange {
   readonly kind: SimulationKind["name"];
@@ -14,15 +16,16 @@ export interface SeedRange {
 }
 
 export interface SeedOptions {
-  /** Path of the worker script. Defaults to the worker of this build. */
-  readonly worker?: string;
+  /** The workers run the code with its patches. */
+  readonly mutant?: Mutant;
   /** Called as results arrive, in any order. Return false to stop early. */
   readonly onResult: (result: SimulationResult) => boolean;
   /** Time after which a silent worker counts as hanging and is killed, in ms. */
   readonly silenceMs: number;
 }
 
-const WORKER = fileURLToPath(new URL("./seed-worker.js", import.meta.url));
+const WORKER = fileURLToPath(new URL("./seed-worker.ts", import.meta.url));
+const CACHING = `--import=${new URL("./compile-cache.ts", import.meta.url)}`;
 
 /**
  * Runs the seeds in several processes. Returns a problem with a process itself, if there was one.
@@ -59,8 +62,8 @@ function runWorker(
   options: SeedOptions,
   control: Control,
 ): Promise<string | undefined> {
-  const worker = options.worker ?? WORKER;
-  const child = spawn(process.execPath, ["--enable-source-maps", worker, ...args], {
+  const patching = options.mutant ? nodeOptionsOf(options.mutant) : [];
+  const child = spawn(process.execPath, [CACHING, ...patching, WORKER, ...args], {
     stdio: ["ignore", "pipe", "pipe"],
   });
   control.ends.push(() => child.kill("SIGKILL"));

@@ -7,9 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { Repository } from "../tidy/repository.ts";
-import { staleFiles } from "../tidy/stale-output.ts";
-import { PUBLISHED, stagePackage } from "./stage-package.ts";
+import { PUBLISHED, stagePublished } from "./stage-package.ts";
 
 const TARGET = "release";
 
@@ -23,21 +21,13 @@ if (repository === undefined || !/^https:\/\/[^/]+\/.+/.test(repository)) {
   process.exit(2);
 }
 
-const stale = staleFiles(Repository.read(process.cwd()));
-if (stale.length > 0) {
-  console.error(
-    `${stale[0]} has no source any more and would be published; npm run fix removes it`,
-  );
-  process.exit(1);
-}
-
 rmSync(TARGET, { recursive: true, force: true });
 mkdirSync(TARGET);
 const staged = mkdtempSync(join(tmpdir(), "caucus-release-"));
 try {
   for (const folder of PUBLISHED) {
     const target = join(staged, folder);
-    stagePackage(process.cwd(), folder, target, repository);
+    stagePublished(folder, target, repository);
     pack(target);
   }
   const { version } = JSON.parse(readFileSync("package.json", "utf8")) as { version: string };

@@ -17,7 +17,7 @@ export const ENTRIES: Readonly<Record<string, readonly string[]>> = {
 /** Jest loads modules by itself, and only those of CommonJS. Node.js never gets these bundles. */
 const FOR_JEST = ["index", "client"] as const;
 /** Of the bundled modules, only this one needs to know where it is. */
-const LOCATED = "node_modules/@caucus/cli/dist/src/main-path.js";
+const LOCATED = "node_modules/@caucus/cli/src/main-path.js";
 
 /** `target` must have its node_modules already. */
 export async function stageEntries(target: string): Promise<void> {

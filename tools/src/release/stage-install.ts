@@ -1,14 +1,14 @@
 /**
- * `npm run stage [-- --engines] [--target DIR]`: writes dist/, which is Caucus as one package. It has a node_modules
+ * `npm run stage [-- --engines] [--target DIR]`: completes the build in dist/ to Caucus as one package. It has a node_modules
  * of its own, with the workspaces, which npm would not install, and with their libraries at the
  * versions that are tested. The storage engines and koffi depend on the platform, so npm fetches those.
  */
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { basename, join, relative } from "node:path";
+import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { basename, join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { BUILT } from "../build/output.ts";
 import { workspacesOf } from "../workspaces.ts";
 import { stageEntries } from "./stage-entries.ts";
-import { stagePackage } from "./stage-package.ts";
 import { removeUnusedTypes } from "./unused-types.ts";
 
 interface Locked {
@@ -20,7 +20,7 @@ interface Locked {
   readonly optionalDependencies?: Readonly<Record<string, string>>;
 }
 
-/** What nobody runs, by its path within a library, or within the scope of our packages. */
+/** What nobody runs, by its path within a library. */
 const UNUSED_OF_LIBRARY =
   /^(node_modules|tests?|__tests__|docs?|examples?|bench(marks?)?|coverage|\.[^/\\]+)$|\.(map|md|markdown|tsbuildinfo)$|(?<!\.d)\.[cm]?ts$/i;
 /** Only `@caucus/rpc/testing` needs the first, a compiler of C++ the second, and the runtime Bare the third. */
@@ -32,7 +32,6 @@ const UNUSED_LIBRARIES: ReadonlySet<string> = new Set([
 /** Our declarations name the types of Node.js, which a user's project may lack. */
 const NODE_TYPES = "node_modules/@types/node";
 const LICENCE = /licen[cs]e|notice|copying/i;
-const UNUSED_OF_OURS = /\.map$|^[\w-]+.(src|testing)$|^(?!base|raft|chitchat)[\w-]+.dist.testing$/;
 
 const { values } = parseArgs({
   options: { engines: { type: "boolean" }, target: { type: "string" } },
@@ -41,11 +40,13 @@ const TARGET = join(values.target ?? ".", "dist");
 const SCOPE = join(TARGET, "node_modules/@caucus");
 
 const folders = workspacesOf(".").filter((folder) => folder.startsWith("packages/"));
-rmSync(TARGET, { recursive: true, force: true });
-for (const folder of folders) stagePackage(".", folder, join(SCOPE, basename(folder)));
-cpSync("packages/cli/dist/bundle", join(SCOPE, "cli/dist/bundle"), { recursive: true });
-for (const path of readdirSync(SCOPE, { recursive: true, encoding: "utf8" }))
-  if (UNUSED_OF_OURS.test(path)) rmSync(join(SCOPE, path), { recursive: true, force: true });
+if (resolve(SCOPE) !== BUILT) {
+  rmSync(TARGET, { recursive: true, force: true });
+  cpSync(BUILT, SCOPE, { recursive: true });
+}
+// The build only links the libraries that npm has put into a package.
+for (const folder of folders)
+  rmSync(join(SCOPE, basename(folder), "node_modules"), { recursive: true, force: true });
 for (const path of librariesOf(folders, values.engines === true)) {
   const target = join(TARGET, path.replace(/^packages\//, "node_modules/@caucus/"));
   const filter = (file: string): boolean =>
@@ -60,11 +61,11 @@ function librariesOf(users: readonly string[], hasOptional: boolean): readonly s
   const { packages } = JSON.parse(readFileSync("package-lock.json", "utf8")) as {
     packages: Readonly<Record<string, Locked>>;
   };
-  const resolve = (user: string, name: string): string => {
+  const locate = (user: string, name: string): string => {
     const near = `${user}/node_modules/${name}`;
     if (near in packages) return near;
     const outer = user.lastIndexOf("/node_modules/");
-    return outer < 0 ? `node_modules/${name}` : resolve(user.slice(0, outer), name);
+    return outer < 0 ? `node_modules/${name}` : locate(user.slice(0, outer), name);
   };
   const found = new Set([...users, NODE_TYPES]);
   for (const user of found) {
@@ -80,7 +81,7 @@ function librariesOf(users: readonly string[], hasOptional: boolean): readonly s
       ...Object.keys({ ...dependencies, ...(hasOptional && optionalDependencies) }),
     ]) {
       if (UNUSED_LIBRARIES.has(name)) continue;
-      const path = resolve(user, name);
+      const path = locate(user, name);
       if (packages[path]?.link !== true && existsSync(path)) found.add(path);
     }
   }

@@ -52,7 +52,7 @@ export class Repository {
     const paths = listFiles(root);
     const texts = new Map<string, string>();
     for (const path of paths) {
-      if (isBuilt(path) || isFrozen(path) || !READ.test(path)) continue;
+      if (isFrozen(path) || !READ.test(path)) continue;
       texts.set(path, readFileSync(join(root, path), "utf8"));
     }
     return new Repository(new Set(paths), texts);
@@ -60,7 +60,7 @@ export class Repository {
 
   /** A repository that exists only in memory, for the tests of rules. */
   static of(files: Readonly<Record<string, string>>): Repository {
-    const texts = Object.entries(files).filter(([path]) => !isBuilt(path));
+    const texts = Object.entries(files);
     return new Repository(new Set(Object.keys(files)), new Map(texts));
   }
 
@@ -102,10 +102,6 @@ export function workspaceOf(path: string): string {
 /** `core/` and `wire/` of a protocol package decide and encode; they do no input or output. */
 export function isPure(path: string): boolean {
   return /^packages\/[^/]+\/src\/(core|wire|model)\//.test(path) && !path.endsWith(".test.ts");
-}
-
-export function isBuilt(path: string): boolean {
-  return /(^|\/)dist\//.test(path) || path.endsWith(".tsbuildinfo");
 }
 
 /** What a release has left behind keeps the rules of its time. */

@@ -12,7 +12,6 @@ import { markdown } from "./markdown.ts";
 import { pasteable } from "./pasteable.ts";
 import { recipes } from "./recipes.ts";
 import type { Rule } from "./repository.ts";
-import { staleOutput } from "./stale-output.ts";
 
 /** Every rule, with the name shown next to its problems. */
 export const RULES: readonly (readonly [name: string, rule: Rule])[] = [
@@ -29,5 +28,4 @@ export const RULES: readonly (readonly [name: string, rule: Rule])[] = [
   ["pasteable", pasteable],
   ["recipes", recipes],
   ["ancestors", ancestors],
-  ["stale-output", staleOutput],
 ];

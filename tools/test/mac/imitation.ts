@@ -68,7 +68,7 @@ export async function runOnMac(
     `PATH=${join(folder, "bin")}`,
     `HOME=${join(folder, "home")}`,
     `TMPDIR=${join(folder, TEMPORARY)}`,
-    `NODE_OPTIONS=--import=${import.meta.resolve("./preload.js")}`,
+    `NODE_OPTIONS=--import=${import.meta.resolve("./preload.ts")}`,
     "npm_config_update_notifier=false",
     "npm_config_offline=true",
   ];

@@ -5,7 +5,7 @@ import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installed } from "@caucus/base/testing";
-import { CAUCUS_BIN } from "@caucus/cli/testing";
+import { programIn } from "../../systems/caucus-system.ts";
 import { bodyOf, pairsIn, recordsIn } from "./api-driver.ts";
 import {
   base64,
@@ -136,7 +136,7 @@ export class CaucusCommand implements Partial<Driver> {
   close(): void {}
 
   #run(words: readonly string[], streams?: Streams): Promise<string> {
-    const { httpPort, program = CAUCUS_BIN } = this.#endpoint;
+    const { httpPort, program = programIn() } = this.#endpoint;
     const variables = { CAUCUS_ENDPOINT: `http://${HOST}:${httpPort}` };
     return run(process.execPath, [program, ...words], variables, streams);
   }

@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 /** Prints the semi-space, in MiB, after objects have survived and a thread has started, and that of a later thread. */
 const PROGRAM = `
   import { MEMORY, setMemory } from "${import.meta.resolve("@caucus/base")}";
-  import { limitYoungGeneration } from "${import.meta.resolve("./garbage-collector.js")}";
+  import { limitYoungGeneration } from "${import.meta.resolve("./garbage-collector.ts")}";
   setMemory({ ...MEMORY, youngGeneration: 8 * 2 ** 20 });
   limitYoungGeneration(undefined, new AbortController().signal);
   const { Worker } = await import("node:worker_threads");

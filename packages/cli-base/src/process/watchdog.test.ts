@@ -5,7 +5,7 @@ import { test } from "node:test";
 /** What the program prints. Returns only once it has ended, because it holds the pipe. */
 function printed(argv: readonly string[], env: object, preparation = ""): string {
   const script = `${preparation}
-    import("${new URL("./watchdog.js", import.meta.url)}").then(({ spawnWatched }) => spawnWatched(...${JSON.stringify([argv, env])}))`;
+    import("${new URL("./watchdog.ts", import.meta.url)}").then(({ spawnWatched }) => spawnWatched(...${JSON.stringify([argv, env])}))`;
   return spawnSync(process.execPath, ["-e", script], { encoding: "utf8" }).stdout;
 }
 

@@ -181,9 +181,9 @@ test("N66: begun work goes first; addresses take turns, and so do the connection
 });
 
 test("N65: long work and events keep turns short, but get their share of turns that are long anyway", () => {
-  for (const of of ["long", "events"] as const) {
+  for (const workClass of ["long", "events"] as const) {
     const { slices, time, turn, work } = harness();
-    for (let count = 0; count < 100; count++) slices.run(of, work("step", 0.125));
+    for (let count = 0; count < 100; count++) slices.run(workClass, work("step", 0.125));
     assert.equal(turn().length, 2);
     time.nowMs += 7.75;
     assert.equal(turn().length, 16);

@@ -10,7 +10,7 @@ import { Peer } from "./generated/peer_pb.ts";
 import { nodeCallService, peerService } from "./service-definitions.ts";
 
 const released = loadSync(["peer.proto", "cluster.proto"], {
-  includeDirs: [fileURLToPath(new URL("../../../proto", import.meta.url))],
+  includeDirs: [fileURLToPath(new URL("../../proto", import.meta.url))],
   longs: Number,
   enums: String,
   defaults: true,

@@ -192,7 +192,7 @@ test(
 test("a batch of which the disk takes only a part goes on with the torn line", needs("Linux"), () =>
   withFile(async (file) => {
     const program = `
-      const { AuditLog } = await import("${import.meta.resolve("./audit-log.js")}");
+      const { AuditLog } = await import("${import.meta.resolve("./audit-log.ts")}");
       const file = process.argv[1], log = await AuditLog.open({ file });
       for (let count = 0; count < 20; count++) log.record("admin", { action: "é" });
       for (let next = 1; !(await log.flush()); next++) fs.renameSync(file, file + "." + next);`;

@@ -1,6 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { assert, CaucusError } from "@caucus/base";
 import type { StorageCounts } from "../ports.ts";
+import { scriptOf, threadFlags } from "../scripts.ts";
 import { failureText, storageFailure } from "../storage-failure.ts";
 import {
   type FenceStep,
@@ -19,7 +20,6 @@ import type {
   WriterRequest,
   WriterStart,
 } from "./writer-protocol.ts";
-import { threadFlags, writerScript } from "./writer-script.ts";
 
 /**
  * Maximum number of bytes waiting for the database. The driver's own limits (its bounded inbox and
@@ -235,7 +235,7 @@ export function startWriterThread(
     bufferBytes,
     mailbox: mailbox.memory,
   };
-  const thread = new Worker(writerScript(), {
+  const thread = new Worker(scriptOf("database/writer-thread"), {
     workerData: start,
     ...threadFlags(),
     // Nothing in the thread outlives a write, so a larger young generation would only take memory.

@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { syncDirectory } from "@caucus/base/private-files";
 import { type DataDirectory, damagedDatabase } from "../data-directory.ts";
 import type { Database, Engine } from "../database/engine.ts";
+import { scriptOf } from "../scripts.ts";
 import { lockDirectory } from "./directory-lock.ts";
 import {
   allocateLockFile,
@@ -55,7 +56,7 @@ async function refuseCutFile(environment: Environment, directory: DataDirectory)
   const expected = (environment.getStats().lastPageNumber + 1) * PAGE_BYTES;
   const { size } = await stat(join(directory.database, "data.mdb"));
   if (size >= expected) return;
-  const program = fileURLToPath(new URL("./trial-program.js", import.meta.url));
+  const program = fileURLToPath(scriptOf("lmdb/trial-program"));
   const trial = spawn(process.execPath, [program, directory.database], { stdio: "ignore" });
   const [code, signal] = await once(trial, "exit");
   if (code === 0) return;

@@ -1,6 +1,6 @@
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { CaucusError, READER_YOUNG_GENERATION_MB } from "@caucus/base";
-import { threadFlags } from "../database/writer-script.ts";
+import { scriptOf, threadFlags } from "../scripts.ts";
 import { failureText } from "../storage-failure.ts";
 import type { StepReply } from "./reader-jobs.ts";
 import type { ReaderRequest, ReaderStart, WriteNotice } from "./reader-protocol.ts";
@@ -33,7 +33,7 @@ export class Reader {
   constructor(start: Omit<ReaderStart, "notices">) {
     const { port1, port2: notices } = new MessageChannel();
     this.#notices = port1;
-    this.#thread = new Worker(new URL("./reader-thread.js", import.meta.url), {
+    this.#thread = new Worker(scriptOf("readers/reader-thread"), {
       workerData: { ...start, notices },
       transferList: [notices],
       resourceLimits: { maxYoungGenerationSizeMb: READER_YOUNG_GENERATION_MB },

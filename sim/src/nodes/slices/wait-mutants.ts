@@ -105,8 +105,8 @@ export const WAIT_MUTANTS: readonly Mutant[] = [
     "waits: a new leader leaves a deletion open",
     node(
       "upkeep/deletion-keeper",
-      "    applied() {",
-      "    applied() { if (!openDeletion(this.#parts.state)) this.term = this.#parts.raft.driver.view().term;",
+      "applied(): void {",
+      "applied() { if (!openDeletion(this.#parts.state)) this.term = this.#parts.raft.driver.view().term;",
     ),
     node(
       "upkeep/deletion-keeper",

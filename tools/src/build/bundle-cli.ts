@@ -1,25 +1,26 @@
 /**
- * The last step of the build. Node.js needs about a millisecond to load a module, `caucus kv get` has
+ * A step of the build. Node.js needs about a millisecond to load a module, `caucus kv get` has
  * eighty, and `caucus node` more than a thousand. So each becomes one file (docs/design/toolchain.md).
  */
 import { execFileSync } from "node:child_process";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { basename, dirname, join, relative, resolve, sep } from "node:path";
+import { basename, dirname, join, relative, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type OnResolveArgs, type Plugin } from "esbuild";
+import { BUILT } from "./output.ts";
 
-const SOURCES = resolve(import.meta.dirname, "../../../packages/cli/dist/src");
+const SOURCES = join(BUILT, "cli/src");
 /** At the same depth as the sources, so that paths from `import.meta.url` lead to the same files. */
 const BUNDLE = join(SOURCES, "../bundle/caucus.js");
-/** With all dependencies. It needs the other packages beside packages/cli. */
+/** With all dependencies. It needs the other packages beside its own. */
 const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
 /** Those that only ask a cluster. */
 const CLIENT_COMMANDS = /^\.\/commands\/(keys\/|locks\/|services\/|cluster\/(members|status)-)/;
 const NODE_COMMAND = "./commands/node/log-level-command.js";
 const BUNDLED_PACKAGES =
   /^(eventsource-parser|@caucus\/(base(\/denied-access|\/garbage|\/resolve-host|\/private-files)?|client|cli-base(\/client|\/process)?))$/;
-const BASE_SOURCES = join(SOURCES, "../../../cli-base/dist/src");
+const BASE_SOURCES = join(BUILT, "cli-base/src");
 
 /** Returns how the bundle imports a module, or undefined if the module is part of the bundle. */
 function importOf({ importer, kind, path, resolveDir }: OnResolveArgs): string | undefined {
@@ -120,9 +121,6 @@ const urlInLibrary = (file) => {
   return require("node:url").pathToFileURL(paths.find(require("node:fs").existsSync) ?? paths[0]).href;
 };`;
 
-// V8 compares only the length of a script with that of its compiled code, so none may be left over.
-rmSync(dirname(BUNDLE), { recursive: true, force: true });
-
 await build({
   entryPoints: [join(SOURCES, "main.js")],
   outfile: NODE_BUNDLE,
@@ -158,7 +156,7 @@ await build({
 });
 
 execFileSync(process.execPath, [
-  join(import.meta.dirname, "compile-node-bundle.js"),
+  join(import.meta.dirname, "compile-node-bundle.ts"),
   "node",
   "--help",
 ]);

@@ -3,9 +3,12 @@
  * meanwhile for packages/cli/bin/caucus.js.
  */
 import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
+import { BUILT } from "./output.ts";
 
-const bundle = new URL("../../../packages/cli/dist/bundle/node.js", import.meta.url);
+const bundle = pathToFileURL(join(BUILT, "cli/bundle/node.js"));
 const script = new Script(readFileSync(bundle, "utf8"), { filename: bundle.href });
 await script.runInThisContext()(bundle.href);
 const name = `node-${process.version}-${process.versions.v8}-${process.platform}-${process.arch}.cache`;

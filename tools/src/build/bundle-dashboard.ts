@@ -1,16 +1,16 @@
 /** A step of the build: makes the files that nodes serve at /ui. */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { build } from "esbuild";
+import { ROOT } from "./output.ts";
 
-const ROOT = resolve(import.meta.dirname, "../../..");
 const PACKAGE = join(ROOT, "packages/dashboard");
 const SITE = join(PACKAGE, "dist/site");
 
 const { metafile } = await build({
   absWorkingDir: ROOT,
   entryPoints: [
-    { in: join(ROOT, "packages/dashboard/dist/src/main.js"), out: "app" },
+    { in: join(PACKAGE, "src/main.tsx"), out: "app" },
     { in: join(PACKAGE, "src/app.css"), out: "app" },
   ],
   outdir: SITE,
