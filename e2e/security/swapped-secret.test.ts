@@ -19,13 +19,14 @@ const [old, next] = [createSecret(), createSecret()];
 const root = { ...(await rootCredentials([old])), ca: await authorityBundle([old, next]) };
 
 /** Resolves when the response has begun, and reads nothing of it. */
-async function open(url: string): Promise<IncomingMessage> {
-  return (await once(get(url, { ...root, agent: false }), "response"))[0];
+async function open(url: string, access: object = root): Promise<IncomingMessage> {
+  return (await once(get(url, { ...access, agent: false }), "response"))[0];
 }
 
 /** Resolves when the node has accepted it. `closing` has the last frame. */
-async function openWebSocket(url: string): Promise<{ closing: Promise<Buffer> }> {
+async function openWebSocket(url: string, more = {}): Promise<{ closing: Promise<Buffer> }> {
   const headers = {
+    ...more,
     connection: "upgrade",
     upgrade: "websocket",
     "sec-websocket-version": "13",
@@ -121,9 +122,15 @@ test("N105: a swap of the secret makes clients connect again, on each port, and 
   const etcdWatch = await openCall(t, etcd, "Watch/Watch", [0x0a, 3, 0x0a, 1, 0x61]);
   etcdWatch.call.resume();
   const streams = [`${url}/api/watch?key=a`, `https://${edge}/api/registry/watch`];
-  const texts = (await Promise.all(streams.map(open))).map((stream) => text(stream));
+  const forwarded = await open(`https://${edge}/api/watch?key=a`, bearer);
+  const texts = [forwarded, ...(await Promise.all(streams.map((one) => open(one))))].map((stream) =>
+    text(stream),
+  );
   const query = requestHttps(`${url}/v1/kv/news?index=${revision}`, bearer);
-  const sockets = [await openWebSocket(url)];
+  const sockets = [
+    await openWebSocket(url),
+    await openWebSocket(`https://${edge}`, bearer.headers),
+  ];
   const addresses = Array.from({ length: 8 }, () => [member, etcd, edge]).flat();
   const idle = await Promise.all(addresses.map(openIdle));
 

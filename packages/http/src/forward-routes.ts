@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { ForwardedRequest, Forwarder, ReadRequest } from "@caucus/agent";
+import { drainOf } from "@caucus/server";
 import {
   ArrivingBody,
   hasBody,
@@ -53,6 +54,7 @@ function forwardHook(
         body,
         isWebSocket: request.ws,
         vary: reply.getHeader("vary")?.toString(),
+        onDrained: (end) => drainOf(request.context.connection)?.on("end", end),
         relayed,
       };
       forwardWithinBudget(request.context, forwarder, forwarded)

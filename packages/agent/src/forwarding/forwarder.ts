@@ -107,7 +107,9 @@ export class Forwarder {
     if (sent.kind === "upgraded") {
       response.writeHead(101, sent.answer.headers).flushHeaders();
       const tunnel = new SocketTunnel(raw.socket, sent.socket);
-      this.#follow(raw.socket, () => tunnel.close("the node is stopping"));
+      this.#follow(request, raw.socket, () =>
+        tunnel.close(this.#isStopping ? "the node is stopping" : "this connection is drained"),
+      );
       return { kind: "answered", value: undefined };
     }
     if (sent.kind === "answered") {
@@ -194,7 +196,7 @@ export class Forwarder {
     finished(answer, (error) => error && body.destroy(this.#lost(request, from, error.message)));
     answer.pipe(body).once("close", () => answer.destroy());
     if (isEventStream(headers["content-type"])) {
-      this.#follow(body, () => {
+      this.#follow(request, body, () => {
         answer.unpipe(body);
         body.end();
       });
@@ -202,10 +204,14 @@ export class Forwarder {
     return { status, headers, body };
   }
 
-  /** Calls `end` when the server stops, unless `stream` has closed by then. */
-  #follow(stream: Duplex, end: () => void): void {
+  /** Calls `end` when the server stops or the connection is drained, unless `stream` has closed by then. */
+  #follow({ onDrained }: ForwardedRequest, stream: Duplex, end: () => void): void {
     this.#streams.add(end);
-    stream.once("close", () => this.#streams.delete(end));
+    const forget = onDrained?.(end);
+    stream.once("close", () => {
+      this.#streams.delete(end);
+      forget?.();
+    });
     if (this.#isStopping) end();
   }
 

@@ -21,6 +21,8 @@ export interface ForwardedRequest {
   readonly isWebSocket: boolean;
   /** The `Vary` header of this node's own answer. */
   readonly vary: string | undefined;
+  /** N105: calls `end` when streams must leave the client's connection. The result calls that off. */
+  readonly onDrained?: ((end: () => void) => (() => void) | undefined) | undefined;
   /** Set if it can go over the relay. */
   readonly relayed?: ReadRequest | undefined;
 }
