@@ -57,7 +57,9 @@ async function refuseCutFile(environment: Environment, directory: DataDirectory)
   const { size } = await stat(join(directory.database, "data.mdb"));
   if (size >= expected) return;
   const program = fileURLToPath(scriptOf("lmdb/trial-program"));
-  const trial = spawn(process.execPath, [program, directory.database], { stdio: "ignore" });
+  const trial = spawn(process.execPath, ["--disable-sigusr1", program, directory.database], {
+    stdio: "ignore",
+  });
   const [code, signal] = await once(trial, "exit");
   if (code === 0) return;
   const short = `data.mdb has ${size} of ${expected} bytes`;

@@ -19,7 +19,13 @@ export async function whyNoRocksDb(): Promise<string | undefined> {
   try {
     const binding = createRequire(import.meta.url).resolve("@nxtedition/rocksdb/binding.js");
     const options = { timeout: TRIAL_TIMEOUT_MS };
-    said = (await promisify(execFile)(process.execPath, ["-e", TRIAL, binding], options)).stdout;
+    said = (
+      await promisify(execFile)(
+        process.execPath,
+        ["--disable-sigusr1", "-e", TRIAL, binding],
+        options,
+      )
+    ).stdout;
   } catch (thrown) {
     said = CaucusError.from(thrown).message;
   }

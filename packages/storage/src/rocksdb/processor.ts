@@ -31,7 +31,9 @@ export function requireProcessor(): void {
   const missing = missingFlags();
   if (missing.length === 0) return;
   const binding = createRequire(import.meta.url).resolve("@nxtedition/rocksdb/binding.js");
-  const { error, signal } = spawnSync(process.execPath, [binding], { stdio: "ignore" });
+  const { error, signal } = spawnSync(process.execPath, ["--disable-sigusr1", binding], {
+    stdio: "ignore",
+  });
   if (error === undefined && signal === null) return;
   throw new Error(
     `this processor does not report ${missing.join(", ")}, and a trial ended with ${signal ?? error?.message}; in a virtual machine, choose the CPU model "host" or that of Haswell or newer`,
