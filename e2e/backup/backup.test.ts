@@ -115,20 +115,16 @@ test("H179: a backup counts only once the command has saved it", async (t) => {
 });
 
 test("a backup is saved from a node that takes no confirmation", async (t) => {
-  let knowsOption = false;
-  const server = createServer(({ method, url }, response) => {
+  const server = createServer(({ method }, response) => {
     response.setHeader("caucus-cluster", "c".repeat(32));
-    if (method === "GET" && (knowsOption || !url?.includes("record"))) return response.end(good);
-    const [status, code] = method === "GET" ? [400, "invalid_argument"] : [404, "not_found"];
-    return response.writeHead(status).end(JSON.stringify({ code, detail: "unknown" }));
+    if (method === "GET") return response.end(good);
+    return response.writeHead(404).end(JSON.stringify({ code: "not_found", detail: "unknown" }));
   });
   t.after(() => server.close().closeAllConnections());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const endpoint = `--endpoint=127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const ran = await runCommand(["backup", at("older"), endpoint]);
-  assert.deepEqual([ran.code, ran.err, readFileSync(at("older"))], [0, "", good]);
-  knowsOption = true;
   await ends(0, /is saved, but/, runCommand(["backup", at("older"), endpoint]));
+  assert.deepEqual(readFileSync(at("older")), good);
 });
 
 test("a backup goes through pipes, and says if it is local", async () => {

@@ -70,15 +70,8 @@ export function backupDownload(
     const ask = (more: BackupOptions): AsyncGenerator<Uint8Array> =>
       onceApplied(client, flags, { ...options, ...more }, onWait);
     if (flags.local) return yield* ask({ consistency: "local" });
-    try {
-      askedAtMs = performance.now();
-      yield* ask({ record: false });
-    } catch (thrown) {
-      // A member of 0.9.0 refuses the option before the first byte, and counts whatever it sends.
-      if (CaucusError.from(thrown).code !== "invalid_argument") throw thrown;
-      askedAtMs = undefined;
-      yield* ask({});
-    }
+    askedAtMs = performance.now();
+    yield* ask({ record: false });
   }
   return {
     bytes: (signal) =>
