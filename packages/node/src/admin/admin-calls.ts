@@ -68,8 +68,8 @@ export interface AdminCalls {
   readonly "renew-leases": Call<
     {
       readonly leases: readonly string[];
-      /** Always true. Without it, a leader of 0.9.0 waits for every lease. */
-      readonly canBePartial: boolean;
+      /** Always true, and unread. A leader of 0.10.0 refuses a call without it. */
+      readonly canBePartial?: boolean;
       /** The member that sends the call, and its term at that moment. */
       readonly asker?: { readonly key: string; readonly term: number };
     },
@@ -205,7 +205,7 @@ const FIELDS: {
   "renew-leases": {
     request: {
       leases: listOf("leases", lease, RENEWED_LEASES_MAX),
-      canBePartial: flag,
+      canBePartial: optional(flag),
       asker: optional(objectOf("a key and a term", { key, term: index })),
     },
     result: {
