@@ -23,7 +23,9 @@ import { registerChecked, replace, startAgent } from "./upgrade-steps.ts";
 
 const OLD = RELEASES.at(-2) ?? assert.fail();
 const NOW = programOf(ROOT);
-const REFUSAL = `runs Caucus ${OLD.version}, but [^;]*;?\\s.*upgrade through ${LAST_RELEASE.version}`;
+const ADVICE = `, but [^;]*;?\\s.*upgrade through ${LAST_RELEASE.version}`;
+/** The old member names no release to its peers, but the doctor can ask it for its version. */
+const REFUSAL = `runs Caucus ${OLD.version} or earlier${ADVICE}`;
 const skip = await whyMissing(OLD);
 
 async function oldProgram(t: TestContext): Promise<string> {
@@ -78,7 +80,12 @@ test("N57: an upgrade that skips a release is refused, until all members have ma
     await logs(second, "refuses this node: node 2");
     await eventually("it is not ready", async () => (await ask(first, "/readyz")).status === 503);
     await clientOf(second).write("k", "old");
-    assert.match(await doctor(second), new RegExp(`problem +versions +node 3 ${REFUSAL}`));
+    const report = await doctor(second);
+    assert.match(
+      report,
+      new RegExp(`problem +versions +node 3 runs Caucus ${OLD.version}${ADVICE}`),
+    );
+    assert.equal(report.match(/versions +node 3 runs/g)?.length, 1);
     assert.deepEqual([second.isRunning, third.isRunning], [true, true]);
 
     // A new majority tells the old member to stop.

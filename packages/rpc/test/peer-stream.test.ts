@@ -12,7 +12,6 @@ import { PEER_PROTOCOL } from "../src/grpc/protocol.ts";
 import type { HelloMessage, PeerAnswerMessage, PeerMessage } from "../src/messages/proto-types.ts";
 import { peerService } from "../src/messages/service-definitions.ts";
 import type { PeerLinkStatus } from "../src/peers/grpc-peer-transport.ts";
-import { PeerReleases } from "../src/receipts/peer-releases.ts";
 import { MemoryLogger } from "./memory-logger.ts";
 import { startMuteServer } from "./mute-server.ts";
 import {
@@ -437,11 +436,10 @@ test("T39: a peer takes announcements while its stream is open", async () => {
 test("N57: members of an older release are refused in both directions, named or not", async () => {
   const one = await start({ label: 1, handler: new RecordingHandler() });
   const two = await start({ label: 2, handler: new RecordingHandler() });
-  one.registry.releases = new PeerReleases(async () => "0.7.0");
   one.registry.setMembers([{ ...two.member, key: keyOf(9) }]);
   for (const [release, told] of [
     ["0.8.0", /^node 9 runs Caucus 0\.8\.0, but .* upgrade through /],
-    ["", /^node 9 runs Caucus 0\.7\.0, but /],
+    ["", /^node 9 runs Caucus 0\.9\.0 or earlier, but .* upgrade through /],
     [RELEASE, /^$/],
   ] as const) {
     const { answers, call } = rawStream(one);
@@ -449,10 +447,12 @@ test("N57: members of an older release are refused in both directions, named or 
     await eventually("an answer", () => answers.length > 0);
     assert.match(answers[0]?.refusal?.message ?? "", told);
   }
-  one.registry.releases.releaseOf = async () => "0.8.0";
+  const { releases } = one.registry;
+  const judge = releases.judge.bind(releases);
+  releases.judge = (who, key) => judge(who, key, "");
   one.transport.setPeers([one.member, two.member]);
   await eventually("the link is refused", () =>
-    assert.match(one.transport.peerStatus(two.member.key)?.refusal ?? "", /runs Caucus 0\.8\.0/),
+    assert.match(one.transport.peerStatus(two.member.key)?.refusal ?? "", /0\.9\.0 or earlier/),
   );
   assert.equal(isOpen(one, two), false);
 });

@@ -2,7 +2,6 @@ import { type NodeCallHandler, PeerReleases } from "@caucus/rpc";
 import type { GossipService } from "../api/gossip-service.ts";
 import { type RunningGossip, startGossip } from "../gossip/start-gossip.ts";
 import { Joiner } from "../membership/join/joiner.ts";
-import { findRelease } from "../membership/old-members.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { NodeRpc } from "../runtime/node-rpc.ts";
 import type { LocalNode } from "./local-node.ts";
@@ -20,9 +19,7 @@ export interface ConnectedNode extends LocalNode, NodeContext {
 export function connectNode(local: LocalNode, admin: NodeCallHandler["admin"]): ConnectedNode {
   const { alarm, config, lifecycle, logger, receipts, runtime } = local;
   const handler = createNodeCallHandler(local, admin);
-  const releases: PeerReleases = new PeerReleases((key, address) =>
-    findRelease(rpc.calls, key, address),
-  );
+  const releases = new PeerReleases();
   const rpc = runtime.openRpc({
     handler,
     receipts,

@@ -26,7 +26,6 @@ import type { MemberSurvey } from "../api/member-report.ts";
 import type { NodeStatus, Readiness } from "../api/node-inspection.ts";
 import { explainFrom } from "../membership/explain-from.ts";
 import { surveyMembers } from "../membership/member-reports.ts";
-import { oldMemberWarnings } from "../membership/old-members.ts";
 import { nodeReadiness, nodeStatus, type StatusView } from "../replica/node-status.ts";
 import { read } from "../requests/read-path.ts";
 import { refuseLate, requestDeadline } from "../requests/request-deadline.ts";
@@ -197,7 +196,7 @@ function statusView(parts: MemberParts): StatusView {
     yields: shutdown.advice,
     warnings: [
       ...(gossip.service?.warnings() ?? []),
-      ...(active ? oldMemberWarnings(active) : []),
+      ...(active ? active.releases.refusalsOf(active.raft.configuration().members) : []),
       ...(active?.jobs.flatMap(({ warning }) => warning ?? []) ?? []),
     ],
   };

@@ -26,7 +26,6 @@ import { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
 import { introduce } from "../membership/introduction.ts";
 import { readPromise } from "../membership/join/intention.ts";
 import { Joiner } from "../membership/join/joiner.ts";
-import { findRelease, objectionToJoiner } from "../membership/old-members.ts";
 import { GrpcNodeRpc } from "../runtime/node-rpc.ts";
 import { FormerCluster, LIST_MEMBERS } from "./former-cluster.ts";
 import { COMMAND_BYTES_MAX, MemberRequests } from "./member-requests.ts";
@@ -43,9 +42,7 @@ export class StandaloneMember<State, Result> {
   readonly #machine: StoredStateMachine<State, Result>;
   readonly #rpc: GrpcNodeRpc;
   readonly #formerCluster: FormerCluster;
-  readonly #releases: PeerReleases = new PeerReleases((key, address) =>
-    findRelease(this.#rpc.calls, key, address),
-  );
+  readonly #releases = new PeerReleases();
   #logState: LogState;
   /** Resolves once the members that have left are on disk. */
   #formerNoted: Promise<void> = Promise.resolve();
@@ -278,7 +275,7 @@ export class StandaloneMember<State, Result> {
     const { learners, members, voters } = configuration;
     if (role !== "leader")
       return { kind: "not-leader", leader: memberOf(configuration, leader ?? "") };
-    const tooOld = objectionToJoiner(this.#releases, request);
+    const tooOld = this.#releases.objectionTo(request);
     if (tooOld !== undefined) return { kind: "refused", message: tooOld };
     if (!isConfigurationCommitted)
       return { kind: "wait", message: "the members are being changed" };

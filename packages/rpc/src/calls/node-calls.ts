@@ -15,7 +15,7 @@ export interface Identity {
   readonly leader: Member | undefined;
   /** Newest state level that its build knows. */
   readonly stateLevel: number;
-  /** Absent up to 0.9.0. */
+  /** N57: a node that names none is too old. */
   readonly release?: string;
   /** All current and former members of its cluster that it knows. */
   readonly members: readonly Member[];

@@ -126,7 +126,7 @@ export class IncomingStream {
       this.#context.mistakenFor(expectedKey, member);
   }
 
-  async #admit(caller: Caller, identity: Identity, label: number, named: string): Promise<void> {
+  async #admit(caller: Caller, identity: Identity, label: number, release: string): Promise<void> {
     const { calls, registry } = this.#context;
     const { from } = caller.header;
     const isMember = registry.configuredAddressOf(from) !== undefined;
@@ -136,8 +136,6 @@ export class IncomingStream {
       this.#refuseStranger(from, `key ${from} does not belong to a member of this cluster`);
       return;
     }
-    const address = addressOf(from) ?? registry.configuredAddressOf(from);
-    const release = await registry.releases.releaseOf(from, named, address);
     const tooOld = registry.releases.judge(`node ${label}`, from, release);
     if (tooOld !== undefined) this.#refuse({ reason: "PROTOCOL", message: tooOld });
     // If the member already has an open stream, the caller could be another process with a copied

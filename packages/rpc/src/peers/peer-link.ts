@@ -220,13 +220,17 @@ export class PeerLink {
       return fail("wrong key");
     }
     if (isFirst) {
+      const tooOld = registry.releases.judge(`the peer at ${address}`, key, release);
+      if (tooOld !== undefined) {
+        this.#report(tooOld);
+        return fail(tooOld);
+      }
       attempt.liftLimit();
       clearTimeout(attempt.timer);
       attempt.timer = setTimeout(() => {
         fail("no welcome");
         this.#warnIfAway(`${address} did not finish the handshake in time; a disk may hang`);
       }, config.receiptTimeoutMs);
-      if (!(await this.#acceptsRelease(attempt, release))) return;
     }
     try {
       const table = fromReceiptTableMessage(known, "known");
@@ -273,18 +277,6 @@ export class PeerLink {
       this.#report(`the peer at ${address} is not ready yet, and says: ${refusal.message}`, "info");
     } else this.#report(`the peer at ${address} refuses this node: ${refusal.message}`);
     this.#fail(refusal.message, address);
-  }
-
-  /** N57: ends the attempt if the peer is too old. Resolves with whether the attempt goes on. */
-  async #acceptsRelease(attempt: LinkAttempt, named: string): Promise<boolean> {
-    const [{ releases }, { address }] = [this.#context.registry, attempt];
-    const release = await releases.releaseOf(this.key, named, address);
-    if (this.#attempt !== attempt) return false;
-    const refusal = releases.judge(`the peer at ${address}`, this.key, release);
-    if (refusal === undefined) return true;
-    this.#report(refusal);
-    this.#fail(refusal, address);
-    return false;
   }
 
   /** Logs a refusal only when it changes, not at each attempt. */

@@ -121,7 +121,9 @@ function checkOldMembers({ nodes }: Survey): Verdict[] {
   const old = nodes
     .filter(({ view }) => isReleaseTooOld(view.node.version))
     .map(({ member, view }) => describeOldMember(`node ${member.id}`, view.node.version));
-  return [...new Set([...refused, ...old])].map((sentence) => {
+  // One sentence for each node. Its own version is more exact than what a refusal says of it.
+  const byNode = new Map([...refused, ...old].map((one) => [OF_OLD_MEMBER.exec(one)?.[0], one]));
+  return [...byNode.values()].map((sentence) => {
     const [text = "", advice = ""] = sentence.split("; ");
     return (refused.length > 0 ? problem : warning)(text, advice);
   });

@@ -5,7 +5,6 @@ import type { JoinReply, JoinRequest } from "@caucus/rpc";
 import { changeError } from "../../api/refusals.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
 import { recordPlacement } from "../../upkeep/placements.ts";
-import { objectionToJoiner } from "../old-members.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
 import type { JoinHistory } from "./join-history.ts";
@@ -43,7 +42,7 @@ export class JoinHandler {
     const isFromHere = request.cluster === raft.cluster;
     // N57: only a leader refuses, or one upgraded member would stop an old majority.
     if (isFromHere && raft.status().role === "leader") {
-      const objection = objectionToJoiner(this.#parts.releases, request);
+      const objection = this.#parts.releases.objectionTo(request);
       if (objection !== undefined) return { kind: "refused", message: objection };
       // A node that sends a request wants to vote. Record this before calling `observe`, which
       // uses it to list the candidates.

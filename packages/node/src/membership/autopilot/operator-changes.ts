@@ -34,7 +34,6 @@ import type { RaftMember } from "../../replica/raft-member.ts";
 import type { MemberContext } from "../../upkeep/member-job.ts";
 import { recordPlacement } from "../../upkeep/placements.ts";
 import { memberForLabel } from "../member-for-label.ts";
-import { objectionToNode } from "../old-members.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
 import { objectionToVoters } from "./autopilot-state.ts";
 import { objectionToBuild } from "./join-rules.ts";
@@ -242,7 +241,7 @@ export class OperatorChanges {
     if (identity.cluster !== undefined && identity.cluster !== cluster) {
       throw wrongCluster(`node ${label} at ${address}`, identity.cluster, cluster);
     }
-    const tooOld = await objectionToNode(this.#parts.releases, identity, address);
+    const tooOld = this.#parts.releases.objectionTo(identity);
     if (tooOld !== undefined)
       throw conflict("state_level", `node ${label} was not added: ${tooOld}`);
     const objection = objectionToBuild(identity.stateLevel, this.#parts.neededLevel());

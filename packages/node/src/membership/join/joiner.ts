@@ -2,7 +2,6 @@ import { assertNever, CaucusError, RELEASE } from "@caucus/base";
 import type { ClusterId } from "@caucus/raft";
 import type { JoinReply, JoinRequest } from "@caucus/rpc";
 import type { NodeContext } from "../../runtime/node-context.ts";
-import { objectionToNode } from "../old-members.ts";
 
 /** Longer than `CHANGE_TIMEOUT_MS`, which the leader may need for the membership change, in ms. */
 const JOIN_TIMEOUT_MS = 12_000;
@@ -93,7 +92,7 @@ export class Joiner {
   async #askAt(address: string, request: JoinRequest): Promise<JoinReply> {
     const { calls, releases } = this.#parts;
     const identity = await calls.identify(address, IDENTIFY_TIMEOUT_MS);
-    const objection = await objectionToNode(releases, identity, address);
+    const objection = releases.objectionTo(identity);
     if (objection !== undefined) throw new CaucusError("unsupported", objection);
     return await calls.join(address, request, JOIN_TIMEOUT_MS);
   }

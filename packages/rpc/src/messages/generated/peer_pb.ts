@@ -86,7 +86,7 @@ export type Hello = Message<"caucus.v1.Hello"> & {
   startCounter: bigint;
 
   /**
-   * The caller's release, such as 0.10.0. Empty up to 0.9.0.
+   * The caller's release, such as 0.10.0. A caller that names none is refused as too old.
    *
    * @generated from field: string release = 6;
    */
@@ -230,7 +230,7 @@ export type Welcome = Message<"caucus.v1.Welcome"> & {
   startCounter: bigint;
 
   /**
-   * Always true. Without it, a caller of 0.9.0 does not send the messages 11 to 13 of docs/wire/raft.md.
+   * Always true. No supported release reads it.
    *
    * @generated from field: bool takes_announcements = 2;
    */
