@@ -22,7 +22,6 @@ import { benchChurn } from "./old-store/churn-bench.ts";
 import { benchCommit, benchProduct } from "./product/product-bench.ts";
 import { printMedians } from "./product/runs.ts";
 import { benchFleet } from "./registry/fleet-bench.ts";
-import { benchRegistry } from "./registry/registry-bench.ts";
 import { benchRegistryScale } from "./registry/scale-bench.ts";
 import { recordResults } from "./results/record-results.ts";
 import { benchRoundTrips } from "./round-trips/round-trips-bench.ts";
@@ -49,7 +48,6 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   medians: printMedians,
   memory: benchMemory,
   record: recordResults,
-  registry: benchRegistry,
   "registry-scale": benchRegistryScale,
   rest: benchRest,
   "round-trips": benchRoundTrips,

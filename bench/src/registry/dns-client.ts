@@ -1,8 +1,8 @@
 /** Asks DNS over UDP. It reads no more of an answer than it must. */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
-import { HOST } from "./registry-system.ts";
 
+const HOST = "127.0.0.1";
 const TYPES = { A: 1, SRV: 33 } as const;
 const CODES = ["NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"];
 
@@ -12,8 +12,6 @@ export interface DnsAnswer {
   /** Or `silence`. */
   readonly code: string;
   readonly records: number;
-  /** Whether it has an A record with this address. */
-  gives(address: string): boolean;
 }
 
 export function queryFor(service: string, type: RecordType): Buffer {
@@ -39,10 +37,9 @@ export async function askDns(port: number, service: string, limitMs: number): Pr
     return {
       code: CODES[bytes.readUInt8(3) & 0x0f] ?? "another code",
       records: bytes.readUInt16BE(6),
-      gives: (address) => bytes.includes(Buffer.of(0, 4, ...address.split(".").map(Number))),
     };
   } catch {
-    return { code: "silence", records: 0, gives: () => false };
+    return { code: "silence", records: 0 };
   } finally {
     socket.close();
   }

@@ -6,12 +6,12 @@ import { etcdVersion, installed } from "@caucus/base/testing";
 import { benchLarge } from "../large-store/large-bench.ts";
 import { benchHeavy } from "../lists/heavy-bench.ts";
 import { usageError } from "../product/product-options.ts";
-import { consulName } from "../registry/consul-registry.ts";
 import { benchRoundTrips } from "../round-trips/round-trips-bench.ts";
 import { readRows } from "../runs/fresh-runs.ts";
 import { hasCachedCode } from "../small-cluster/footprint-bench.ts";
 import { benchRest } from "../small-cluster/rest-bench.ts";
 import { ownName } from "../systems/caucus-system.ts";
+import { consulName } from "../systems/consul-system.ts";
 import { benchWide } from "../wide/wide-bench.ts";
 import { COMMANDS, type Conditions, type Part, RESULTS_FILE, readResults } from "./results.ts";
 

@@ -50,6 +50,7 @@ const STEP_NAMES: Readonly<Record<string, string>> = {
   "dns-a": "DNS, A records",
   "dns-srv": "DNS, SRV records",
   "blocking-service": "blocking queries of one service",
+  "fail-until-dns": "from a failed check until DNS drops its instance",
   hash: "hash it",
   backup: "back it up",
   compact: "compact it",

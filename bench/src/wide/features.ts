@@ -2,7 +2,12 @@
 import type { Shape } from "./clusters.ts";
 import { KEY_STEPS, LEASE_STEPS, LOCK_STEPS, TRANSACTION_STEPS } from "./steps/key-steps.ts";
 import { CHANGING_STEPS, IMPORT_STEPS, LIST_STEPS, STORE_STEPS } from "./steps/range-steps.ts";
-import { DISCOVERY_STEPS, INSTANCE_STEPS, offerServices } from "./steps/service-steps.ts";
+import {
+  CHECK_STEPS,
+  DISCOVERY_STEPS,
+  INSTANCE_STEPS,
+  offerServices,
+} from "./steps/service-steps.ts";
 import { WATCH_STEPS } from "./steps/watch-steps.ts";
 import type { Feature, Trial } from "./trial.ts";
 
@@ -121,5 +126,12 @@ export const FEATURES: readonly Feature[] = [
     inputs: { pinned: { rounds: 1, keys: 50_000, bytes: 1_000, page: 500 } },
     prepare: fill,
     steps: LIST_STEPS,
+  },
+  {
+    // The checks fail at the leader, and the second client asks another node.
+    name: "checks",
+    shape: { members: 3 },
+    inputs: { pinned: { clients: 2, services: 10 } },
+    steps: CHECK_STEPS,
   },
 ];

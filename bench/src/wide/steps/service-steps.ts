@@ -1,5 +1,6 @@
 /** The service registry and DNS. */
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
 import { inFlight, times } from "../../etcd-client/checked-calls.ts";
 import type { Instance, Listed } from "../drivers/driver.ts";
@@ -114,5 +115,27 @@ export const DISCOVERY_STEPS: Feature["steps"] = {
       () => trial.cluster.registrar.register(expected.at(-1) as Instance),
     );
     for (const found of answers) checkInstances(found, expected);
+  }),
+};
+
+export const CHECK_STEPS: Feature["steps"] = {
+  // Caucus damps a check that flaps, and keeps a service's last instance. So each failure has a service with two.
+  "fail-until-dns": step(["resolve"], async (trial) => {
+    const { registrar } = trial.cluster;
+    const pairs = times(trial.input.services, (at) => instancesOf(trial, at, 2));
+    const given = async (service: string): Promise<string[]> =>
+      (await trial.client(1).resolve(service, "A"))();
+    for (const instance of pairs.flat()) await registrar.register(instance);
+    for (const at of pairs.keys())
+      await eventually(
+        "DNS gives both",
+        async () => (await given(serviceOf(trial, at))).length === 2,
+      );
+    await trial.time(async () => {
+      for (const [{ id, service }, { address }] of pairs as [Instance, Instance][]) {
+        await registrar.write(`agent/check/fail/service:${id}`);
+        while ((await given(service)).join() !== address) await sleep(1);
+      }
+    });
   }),
 };

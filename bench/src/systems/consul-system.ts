@@ -7,9 +7,8 @@ import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
 import type { CaucusProcess } from "@caucus/cli/testing";
 import { type ConsulSettings, launchConsul } from "@caucus/e2e/testing";
-import { call, HOST, type RegistryAgent, type RegistrySystem } from "./registry-system.ts";
 
-const SERVERS = 3;
+const HOST = "127.0.0.1";
 
 interface Ports {
   readonly http: number;
@@ -18,7 +17,7 @@ interface Ports {
   readonly server: number;
 }
 
-export class ConsulProcess implements RegistryAgent {
+class ConsulProcess {
   readonly httpPort: number;
   readonly dnsPort: number;
   readonly raftAddress: string;
@@ -47,11 +46,12 @@ export class ConsulProcess implements RegistryAgent {
   }
 
   async leader(): Promise<string> {
-    return (await (await call(this, "GET", "status/leader")).json()) as string;
+    const url = `http://${HOST}:${this.httpPort}/v1/status/leader`;
+    return (await (await fetch(url, { signal: AbortSignal.timeout(60_000) })).json()) as string;
   }
 
-  async kill(signal: NodeJS.Signals): Promise<void> {
-    this.#running?.child.kill(signal);
+  async kill(): Promise<void> {
+    this.#running?.child.kill("SIGKILL");
     await this.#running?.ended;
   }
 }
@@ -73,7 +73,7 @@ export function consulName(): string {
 export async function startConsul(
   servers: number,
   agents: number,
-  furtherSettings: (at: number) => ConsulSettings = () => ({}),
+  furtherSettings: (at: number) => ConsulSettings,
 ): Promise<ConsulCluster> {
   const directory = await mkdtemp(join(tmpdir(), "caucus-bench-"));
   const free = await freePorts(4 * (servers + agents));
@@ -88,7 +88,7 @@ export async function startConsul(
     return new ConsulProcess(file, { ...settings, ports: { ...own, ...further.ports } }, own);
   });
   const stop = async (): Promise<void> => {
-    await Promise.all(processes.map((each) => each.kill("SIGKILL")));
+    await Promise.all(processes.map((each) => each.kill()));
     await rm(directory, { recursive: true, force: true });
   };
   try {
@@ -102,20 +102,6 @@ export async function startConsul(
     return processes.find(({ raftAddress }) => raftAddress === address) ?? assert.fail("no leader");
   };
   return { processes, leader, stop };
-}
-
-export async function startConsulRegistry(): Promise<RegistrySystem> {
-  const { processes, leader, stop } = await startConsul(SERVERS, 2);
-  const [owner, asked] = processes.slice(SERVERS) as [ConsulProcess, ConsulProcess];
-  return {
-    ...{ name: consulName(), owner, asked, stop },
-    async leaveServers(count) {
-      const running = processes.slice(0, SERVERS).filter(({ pid }) => pid !== undefined);
-      const first = running.length === SERVERS ? [await leader()] : [];
-      const victims = [...new Set([...first, ...running])].slice(0, running.length - count);
-      await Promise.all(victims.map((each) => each.kill("SIGKILL")));
-    },
-  };
 }
 
 function configuration(
