@@ -1,14 +1,13 @@
 /**
- * `npm run bench [name …]`: runs the benches that bench/README.md describes. Without a name, it
+ * `npm run bench [name]`: runs one of the benches that bench/README.md describes. Without a name, it
  * measures Caucus as a product, next to etcd if that is installed.
  */
 
+import { parseArgs } from "node:util";
 import { benchCounts } from "./counts/counts-bench.ts";
 import { benchWatchers } from "./crowds/watchers-bench.ts";
 import { benchBystander } from "./deletes/bystander-bench.ts";
 import { benchDeletes } from "./deletes/deletes-bench.ts";
-import { benchFailover, printFailovers } from "./failover/failover-bench.ts";
-import { benchLimping } from "./failover/limping-bench.ts";
 import { benchGossipFuzz } from "./fuzzers/gossip-fuzz.ts";
 import { benchJunk } from "./fuzzers/junk-bench.ts";
 import { benchKubernetes } from "./kubernetes/kubernetes-bench.ts";
@@ -16,10 +15,12 @@ import { benchBeyond } from "./large-store/beyond-bench.ts";
 import { benchLarge } from "./large-store/large-bench.ts";
 import { benchLeave } from "./large-store/leave-bench.ts";
 import { benchMove } from "./large-store/move-bench.ts";
+import { benchLimping } from "./limping/limping-bench.ts";
 import { benchHeavy } from "./lists/heavy-bench.ts";
 import { benchMemory } from "./memory/memory-bench.ts";
 import { benchChurn } from "./old-store/churn-bench.ts";
 import { benchCommit, benchProduct } from "./product/product-bench.ts";
+import { usageError } from "./product/product-options.ts";
 import { printMedians } from "./product/runs.ts";
 import { benchFleet } from "./registry/fleet-bench.ts";
 import { benchRegistryScale } from "./registry/scale-bench.ts";
@@ -30,21 +31,25 @@ import { benchFootprint } from "./small-cluster/footprint-bench.ts";
 import { benchRest } from "./small-cluster/rest-bench.ts";
 import { benchWide } from "./wide/wide-bench.ts";
 
-/** Benchmarks that take their own arguments. */
-const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unknown>>> = {
+type Bench = (args: readonly string[]) => Promise<unknown>;
+
+const COMMANDS: Readonly<Record<string, Bench>> = {
   beyond: benchBeyond,
   bystander: benchBystander,
   churn: benchChurn,
   move: benchMove,
   compare: benchCommit,
   counts: benchCounts,
+  deletes: withoutOptions(benchDeletes),
   fleet: benchFleet,
   footprint: benchFootprint,
+  "gossip-fuzz": withoutOptions(benchGossipFuzz),
   heavy: benchHeavy,
+  junk: withoutOptions(benchJunk),
   kubernetes: benchKubernetes,
   large: benchLarge,
   leave: benchLeave,
-  limping: benchLimping,
+  limping: withoutOptions(benchLimping),
   medians: printMedians,
   memory: benchMemory,
   record: recordResults,
@@ -56,19 +61,12 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<unk
   wide: benchWide,
 };
 
-/** Benchmarks without arguments, of which one call can name several. */
-const BENCHES: Readonly<Record<string, () => Promise<void>>> = {
-  failover: async () => printFailovers(await benchFailover({ kills: 20, stops: 5, clients: 6 })),
-  deletes: benchDeletes,
-  "gossip-fuzz": benchGossipFuzz,
-  junk: () => benchJunk(),
-};
-
 const [first = "", ...others] = process.argv.slice(2);
 try {
   if (first === "" || first.startsWith("-")) await benchProduct(process.argv.slice(2));
   else if (COMMANDS[first] !== undefined) await COMMANDS[first](others);
-  else await runBenches([first, ...others]);
+  else
+    throw usageError(`the bench must be one of ${Object.keys(COMMANDS).join(", ")}, not ${first}`);
 } catch (error) {
   const { code, message } = error as NodeJS.ErrnoException;
   if (!String(code).startsWith("ERR_PARSE_ARGS")) throw error;
@@ -76,12 +74,9 @@ try {
   process.exit(2);
 }
 
-async function runBenches(names: readonly string[]): Promise<void> {
-  const unknown = names.find((name) => BENCHES[name] === undefined);
-  if (unknown !== undefined) {
-    const allowed = [...Object.keys(COMMANDS), ...Object.keys(BENCHES)].join(", ");
-    console.error(`the bench must be one of ${allowed}, not ${unknown}`);
-    process.exit(2);
-  }
-  for (const name of names) await BENCHES[name]?.();
+function withoutOptions(bench: () => Promise<void>): Bench {
+  return (args) => {
+    parseArgs({ args: [...args] });
+    return bench();
+  };
 }
