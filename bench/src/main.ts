@@ -21,7 +21,6 @@ import { benchMemory } from "./memory/memory-bench.ts";
 import { benchChurn } from "./old-store/churn-bench.ts";
 import { benchCommit, benchProduct } from "./product/product-bench.ts";
 import { usageError } from "./product/product-options.ts";
-import { printMedians } from "./product/runs.ts";
 import { benchFleet } from "./registry/fleet-bench.ts";
 import { benchRegistryScale } from "./registry/scale-bench.ts";
 import { recordResults } from "./results/record-results.ts";
@@ -50,7 +49,6 @@ const COMMANDS: Readonly<Record<string, Bench>> = {
   large: benchLarge,
   leave: benchLeave,
   limping: withoutOptions(benchLimping),
-  medians: printMedians,
   memory: benchMemory,
   record: recordResults,
   "registry-scale": benchRegistryScale,

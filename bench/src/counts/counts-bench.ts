@@ -75,7 +75,7 @@ export function printCounts({ columns, name, note }: CountsTable): void {
   console.log(`\n${note}`);
 }
 
-export function mapped(counts: Counts, countOf: (row: string) => number): Counts {
+function mapped(counts: Counts, countOf: (row: string) => number): Counts {
   return Object.fromEntries(Object.keys(counts).map((row) => [row, countOf(row)]));
 }
 

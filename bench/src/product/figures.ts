@@ -6,7 +6,7 @@ export function median(rounds: readonly Measurement[], field: keyof Measurement)
 }
 
 /** For each other system and each round: the first system's throughput divided by the other's. */
-export function pairedRatios({ systems: [first, ...others] }: CaseResult): readonly number[][] {
+function pairedRatios({ systems: [first, ...others] }: CaseResult): readonly number[][] {
   return others.map(({ rounds }) =>
     rounds.map(({ perSecond }, round) => (first?.rounds[round]?.perSecond ?? 0) / perSecond),
   );

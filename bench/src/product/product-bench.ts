@@ -3,20 +3,17 @@
  * [[BUILD] BUILD]` compares two builds instead, each a commit or the folder of a built checkout. The
  * first is this one by default, and the second the last release.
  */
-import { writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 import { etcdVersion } from "@caucus/base/testing";
-import { type CountsTable, countBuild, printCounts } from "../counts/counts-bench.ts";
+import { countBuild, printCounts } from "../counts/counts-bench.ts";
 import { benchHeavy } from "../lists/heavy-bench.ts";
 import { benchRest } from "../small-cluster/rest-bench.ts";
 import { ownName, startCaucus } from "../systems/caucus-system.ts";
 import { startEtcdSystem } from "../systems/etcd-system.ts";
 import { lastRelease, withBuild } from "../systems/other-build.ts";
 import type { System } from "../systems/system.ts";
-import { htmlPage } from "./html-page.ts";
 import { type ProductOptions, readProductOptions } from "./product-options.ts";
-import { type CaseResult, measureCase, prepare, type RoundsOptions } from "./rounds.ts";
-import type { Run } from "./runs.ts";
+import { measureCase, prepare, type RoundsOptions } from "./rounds.ts";
 import { tableHead, tableLines } from "./table.ts";
 
 export async function benchProduct(args: readonly string[]): Promise<void> {
@@ -68,9 +65,7 @@ async function compareSystems(
   start: () => Promise<System[]>,
   counted: readonly { name: string; checkout?: string | undefined }[],
 ): Promise<void> {
-  const facts = surroundings(options.rounds);
-  for (const [name, text] of facts) console.log(`- ${name}: ${text}`);
-  const results: CaseResult[] = [];
+  for (const [name, text] of surroundings(options.rounds)) console.log(`- ${name}: ${text}`);
   const systems = await start();
   try {
     const starts = systems.map(
@@ -79,25 +74,14 @@ async function compareSystems(
     console.log(`- serving: ${starts.join(", ")}\n\n${tableHead()}`);
     for (const measured of options.cases) {
       if (!(await prepare(systems, measured, options.rounds))) continue;
-      const result = await measureCase(systems, measured, options.rounds);
-      results.push(result);
-      console.log(tableLines(result));
+      console.log(tableLines(await measureCase(systems, measured, options.rounds)));
     }
   } finally {
     await Promise.all(systems.map((system) => system.stop()));
   }
-  const counts: CountsTable[] = [];
-  for (const { name, checkout } of options.hasAllRows && process.platform === "linux"
-    ? counted
-    : []) {
-    const table = await countBuild(name, checkout, options.rounds);
-    printCounts(table);
-    counts.push(table);
-  }
-  const run: Run = { surroundings: Object.fromEntries(facts), results, counts };
-  if (options.json !== undefined)
-    writeFileSync(options.json, `${JSON.stringify(run, undefined, 2)}\n`);
-  if (options.html !== undefined) writeFileSync(options.html, htmlPage(facts, results));
+  if (!options.hasAllRows || process.platform !== "linux") return;
+  for (const { name, checkout } of counted)
+    printCounts(await countBuild(name, checkout, options.rounds));
 }
 
 /** The conditions that the results depend on. */

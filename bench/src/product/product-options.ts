@@ -12,8 +12,6 @@ export interface ProductOptions {
   /** Whether `--rows` is absent. */
   readonly hasAllRows: boolean;
   readonly rounds: RoundsOptions;
-  readonly json: string | undefined;
-  readonly html: string | undefined;
 }
 
 export function readProductOptions(args: readonly string[]): ProductOptions {
@@ -28,8 +26,6 @@ export function readProductOptions(args: readonly string[]): ProductOptions {
       rounds: { type: "string" },
       "round-ms": { type: "string" },
       "warm-up": { type: "string" },
-      json: { type: "string" },
-      html: { type: "string" },
     },
   });
   const { cases, durationMs, rounds } = values.full === true ? FULL : SHORT;
@@ -44,8 +40,6 @@ export function readProductOptions(args: readonly string[]): ProductOptions {
       warmUpRequests: readCount("--warm-up", values["warm-up"] ?? WARM_UP_REQUESTS, 10_000_000),
       isTogether: values.together === true,
     },
-    json: values.json,
-    html: values.html,
   };
 }
 
