@@ -3,7 +3,7 @@
  * depend on what else the machine is doing. They come from a cluster of their own, whose nodes have a
  * probe, and include what nodes do anyway, such as heartbeats.
  */
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type BenchCase, COUNTED_CASES } from "../product/bench-case.ts";
@@ -38,8 +38,8 @@ export async function countBuild(
   cases: readonly BenchCase[] = COUNTED_CASES,
 ): Promise<CountsTable> {
   const counter = findCallCounter();
-  const folder = await mkdtemp(join(tmpdir(), "caucus-probes-"));
-  const system = await startCaucus(name, checkout, probeOptions(folder));
+  await using folder = await mkdtempDisposable(join(tmpdir(), "caucus-probes-"));
+  const system = await startCaucus(name, checkout, probeOptions(folder.path));
   const columns: CountsTable["columns"][number][] = [];
   try {
     for (const measured of cases) {
@@ -47,7 +47,7 @@ export async function countBuild(
       const run = async (): Promise<number> =>
         (await load(system, measured, { durationMs: 2 * options.durationMs, warmUpMs: 0 })).answers;
       await run();
-      const probed = await countByProbes(system, folder, run);
+      const probed = await countByProbes(system, folder.path, run);
       const calls = counter === undefined ? [] : await countCalls(system, counter, run);
       const [leader = {}, ...followers] = probed.map((own, node) => ({ ...own, ...calls[node] }));
       const title = `${measured.operation}, ${measured.valueBytes} B, ${measured.connections} at ${measured.at}`;
@@ -57,7 +57,6 @@ export async function countBuild(
     }
   } finally {
     await system.stop();
-    await rm(folder, { recursive: true });
   }
   const note = counter?.note ?? "not counted, since neither perf nor strace is installed";
   return { name, note: `System calls are ${note}.`, columns };

@@ -1,7 +1,7 @@
 /** `npm run bench kubernetes`: the requests of a real API server, and its start on a store full of pods. */
 import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, mkdtempDisposable } from "node:fs/promises";
 import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -51,8 +51,8 @@ export async function benchKubernetes(args: readonly string[]): Promise<void> {
   const addresses = Object.values(networkInterfaces()).flat();
   if (!addresses.every((address) => address?.internal)) return repeatWithOnlyLoopback();
   const version = spawnSync(program, ["--version"], { encoding: "utf8" }).stdout.trim();
-  const folder = await mkdtemp(join(tmpdir(), "caucus-kubernetes-"));
-  try {
+  await using temporary = await mkdtempDisposable(join(tmpdir(), "caucus-kubernetes-"));
+  const folder = temporary.path;
     if (rows.includes("apart")) {
       const title = `${version} beside a follower, with all three endpoints`;
       await compareDistant(title, values, trial, (all) =>
@@ -66,9 +66,6 @@ export async function benchKubernetes(args: readonly string[]): Promise<void> {
       if (rows.includes("start"))
         await turn.withSystem(1, (system) => measure(turn, system, { folder, pods, program }));
     });
-  } finally {
-    await rm(folder, { recursive: true });
-  }
 }
 
 /** Runs this command again in namespaces from which nothing can dial out, and nothing survives it. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually } from "@caucus/base/testing";
@@ -93,19 +93,9 @@ export async function caughtUp(port: number, write: Pair): Promise<void> {
 
 /** Returns the ms that saving took. The file lasts until `use` is done. */
 export async function backUp(port: number, use?: (file: string) => Promise<void>): Promise<number> {
-  const folder = await mkdtemp(join(tmpdir(), "caucus-backup-"));
-  const file = join(folder, "backup");
-  try {
-    const ms = await commandMs(
-      "etcdctl",
-      `--endpoints=127.0.0.1:${port}`,
-      "snapshot",
-      "save",
-      file,
-    );
-    await use?.(file);
-    return ms;
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+  await using folder = await mkdtempDisposable(join(tmpdir(), "caucus-backup-"));
+  const file = join(folder.path, "backup");
+  const ms = await commandMs("etcdctl", `--endpoints=127.0.0.1:${port}`, "snapshot", "save", file);
+  await use?.(file);
+  return ms;
 }

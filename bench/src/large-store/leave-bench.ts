@@ -1,6 +1,6 @@
 /** `npm run bench leave`: the time and memory of `caucus export --etcd-snapshot`, beside those of a backup. */
 import assert from "node:assert/strict";
-import { mkdtemp, rm, stat } from "node:fs/promises";
+import { mkdtempDisposable, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -24,13 +24,13 @@ export async function benchLeave(args: readonly string[]): Promise<void> {
   const rows: string[][] = [];
   for (const keys of values.keys.split(",")) {
     const store = new LargeStore(readCount("--keys", keys, 10_000_000));
-    const folder = await mkdtemp(join(tmpdir(), "caucus-leave-"));
+    await using folder = await mkdtempDisposable(join(tmpdir(), "caucus-leave-"));
     const system = await startSystem("caucus", undefined, [], 1);
     try {
       await store.fill(portOf(system));
       await quiet(system);
       const endpoint = `--endpoint=127.0.0.1:${system.nodes[0]?.port}`;
-      const [backup, live] = [join(folder, "backup"), join(folder, "live")];
+      const [backup, live] = [join(folder.path, "backup"), join(folder.path, "live")];
       for (const [name, file, ...argv] of [
         ["backup", backup, "backup", endpoint],
         ["export from the node", live, "export", endpoint, "--etcd-snapshot"],
@@ -43,7 +43,6 @@ export async function benchLeave(args: readonly string[]): Promise<void> {
       }
     } finally {
       await system.stop();
-      await rm(folder, { recursive: true, force: true });
     }
   }
   printTable(["keys", "command", "s", `peak MB, below ${MEGABYTES_MAX}`, "file, MB"], rows);

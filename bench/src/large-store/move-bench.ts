@@ -1,6 +1,6 @@
 /** `npm run bench move`: for how long the writers of an etcd pause when it moves with `import --follow`. */
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -25,16 +25,15 @@ export async function benchMove(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
   const rows: string[][] = [];
   for (const keys of values.keys.split(",")) {
-    const folder = await mkdtemp(join(tmpdir(), "caucus-move-"));
+    await using folder = await mkdtempDisposable(join(tmpdir(), "caucus-move-"));
     const etcd = await startEtcdSystem("etcd", 1);
     try {
       const store = new LargeStore(readCount("--keys", keys, 10_000_000));
       await store.fill(portOf(etcd));
-      const figures = await move(store, portOf(etcd), folder);
+      const figures = await move(store, portOf(etcd), folder.path);
       rows.push([grouped(store.keys), ...figures.map((each) => each.toFixed(1))]);
     } finally {
       await etcd.stop();
-      await rm(folder, { recursive: true, force: true });
     }
   }
   const times = ["copying, s", "pause until the first write, s", "until three voters, s"];

@@ -2,7 +2,7 @@
  * `npm run profile -- leader|follower`: runs a load and prints what took the most time, by
  * package and by function.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync, readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ProcessCluster } from "@caucus/cli/testing";
@@ -13,17 +13,14 @@ const DURATION_MS = 10_000;
 const SHOWN = 20;
 
 const [what = ""] = process.argv.slice(2);
-const folder = mkdtempSync(join(tmpdir(), "caucus-profile-"));
+using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-profile-"));
+const folder = temporary.path;
 // With source maps, a node does not run from its bundle, which has no packages to tell apart.
 const options = ["--enable-source-maps", "--cpu-prof", `--cpu-prof-dir=${folder}`];
-try {
-  if (what === "leader" || what === "follower") print(await profileNode(what));
-  else {
-    console.error(`what to profile is "${what}"; allowed are leader and follower`);
-    process.exitCode = 2;
-  }
-} finally {
-  rmSync(folder, { recursive: true, force: true });
+if (what === "leader" || what === "follower") print(await profileNode(what));
+else {
+  console.error(`what to profile is "${what}"; allowed are leader and follower`);
+  process.exitCode = 2;
 }
 
 /** Writes to and reads from all nodes, and profiles one of them. */

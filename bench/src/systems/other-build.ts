@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
@@ -18,15 +18,14 @@ async function withCommit<Result>(
   commit: string,
   body: (checkout: string) => Promise<Result>,
 ): Promise<Result> {
-  const folder = mkdtempSync(join(tmpdir(), "caucus-commit-"));
-  const checkout = join(folder, "checkout");
+  using folder = mkdtempDisposableSync(join(tmpdir(), "caucus-commit-"));
+  const checkout = join(folder.path, "checkout");
   run(process.cwd(), "git", "worktree", "add", "--detach", checkout, commit);
   try {
     run(checkout, "npm", "run", "build");
     return await body(checkout);
   } finally {
     run(process.cwd(), "git", "worktree", "remove", "--force", checkout);
-    rmSync(folder, { recursive: true, force: true });
   }
 }
 

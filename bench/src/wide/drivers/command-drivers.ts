@@ -1,7 +1,7 @@
 /** The commands `caucus`, `etcdctl` and `consul`. Each call starts a process. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtemp, rm, stat } from "node:fs/promises";
+import { mkdtempDisposable, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installed } from "@caucus/base/testing";
@@ -312,11 +312,8 @@ function pageFlags({ limit, revision, isNamesOnly }: Page, revisionFlag: string)
 }
 
 async function bytesSaved(save: (file: string) => Promise<unknown>): Promise<number> {
-  const folder = await mkdtemp(join(tmpdir(), "caucus-bench-"));
-  try {
-    await save(join(folder, "backup"));
-    return (await stat(join(folder, "backup"))).size;
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+  await using folder = await mkdtempDisposable(join(tmpdir(), "caucus-bench-"));
+  const file = join(folder.path, "backup");
+  await save(file);
+  return (await stat(file)).size;
 }
