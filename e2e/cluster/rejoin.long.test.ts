@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -20,12 +20,9 @@ async function rejoin(...argv: readonly string[]): Promise<Ran> {
 }
 
 async function inDirectory(body: (directory: string) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), "caucus-test-"));
-  try {
-    await body(directory);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-test-"));
+  const directory = temporary.path;
+  await body(directory);
 }
 
 describe("caucus rejoin", { concurrency: false }, () => {

@@ -1,6 +1,13 @@
 /** The script of `gossip-and-raft` on real processes. */
 import assert from "node:assert/strict";
-import { accessSync, constants, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import {
+  accessSync,
+  constants,
+  mkdtempDisposableSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -38,21 +45,18 @@ function startLine(line: string | undefined, directory: string): CaucusProcess {
 describe("examples/gossip-and-raft/test_distributed.sh", { concurrency: false }, () => {
   it("S0-02, S0-71, S2-01, S2-02, S2-06, S2-10, S2-11, S2-12, S2-13, S2-14, S2-15, S2-17, S2-28, S2-29: passes all its own checks", async () => {
     accessSync(SCRIPT, constants.X_OK);
-    const workDir = mkdtempSync(join(tmpdir(), "caucus-test-"));
-    try {
-      await using script = startProgram("bash", [SCRIPT], await environmentOf(workDir));
-      const { code } = await script.ended;
-      const { err, out } = script.output();
-      assert.equal(code, 0, `${out}${err}`);
-      assert.match(out, /^three voters after \d+ s$/m);
-      assert.match(out, /All steps passed\.\n$/);
-      assert.deepEqual(
-        new Set(readdirSync(workDir)),
-        new Set(["node1.log", "node2.log", "node3.log"]),
-      );
-    } finally {
-      rmSync(workDir, { recursive: true });
-    }
+    using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-test-"));
+    const workDir = temporary.path;
+    await using script = startProgram("bash", [SCRIPT], await environmentOf(workDir));
+    const { code } = await script.ended;
+    const { err, out } = script.output();
+    assert.equal(code, 0, `${out}${err}`);
+    assert.match(out, /^three voters after \d+ s$/m);
+    assert.match(out, /All steps passed\.\n$/);
+    assert.deepEqual(
+      new Set(readdirSync(workDir)),
+      new Set(["node1.log", "node2.log", "node3.log"]),
+    );
   });
 
   it("S2-20, S2-21, S2-22, S2-23, S2-24, S2-27: the README's own lines make a cluster, and its curl lines work", async () => {
@@ -66,18 +70,15 @@ describe("examples/gossip-and-raft/test_distributed.sh", { concurrency: false },
     const readme = new URL("README.md", pathToFileURL(SCRIPT));
     const lines = shellLines({ readme, places }, "npx caucus node ");
     assert.equal(lines.length, 3);
-    const workDir = mkdtempSync(join(tmpdir(), "caucus-test-"));
-    try {
-      await using one = startLine(lines[0], workDir);
-      await using two = startLine(lines[1], workDir);
-      await using three = startLine(lines[2], workDir);
-      await Promise.all([one, two, three].map((node) => node.saw(/listening on/)));
-      const nodes = [3, 4, 5].map((place) => ({ apiAddress: `127.0.0.1:${first + place}` }));
-      await haveVoters(nodes, [1, 2, 3]);
-      assert.equal(await walkThrough({ readme, places }), 4);
-    } finally {
-      rmSync(workDir, { recursive: true });
-    }
+    using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-test-"));
+    const workDir = temporary.path;
+    await using one = startLine(lines[0], workDir);
+    await using two = startLine(lines[1], workDir);
+    await using three = startLine(lines[2], workDir);
+    await Promise.all([one, two, three].map((node) => node.saw(/listening on/)));
+    const nodes = [3, 4, 5].map((place) => ({ apiAddress: `127.0.0.1:${first + place}` }));
+    await haveVoters(nodes, [1, 2, 3]);
+    assert.equal(await walkThrough({ readme, places }), 4);
   });
 
   const skip =

@@ -1,6 +1,14 @@
 /** The script and the walk-through of `gossip-kv` on real processes. */
 import assert from "node:assert/strict";
-import { accessSync, constants, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  accessSync,
+  constants,
+  mkdtempDisposableSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -80,28 +88,25 @@ describe("what examples/gossip-kv/run-servers.sh leaves alone, and refuses", {
   it("S0-30: stops the nodes of its own pid files, and no others", async () => {
     const ports = await freePorts(7);
     const [old = 0, other = 0, ...rest] = ports;
-    const workDir = mkdtempSync(join(tmpdir(), "caucus-gossip-"));
-    try {
-      await using left = startCaucus(["node", "--listen_addr", `127.0.0.1:${old}`]);
-      await using stranger = startCaucus(["node", "--listen_addr", `127.0.0.1:${other}`]);
-      await Promise.all([left.saw(/listening on/), stranger.saw(/listening on/)]);
-      writeFileSync(join(workDir, `node_${old}.pid`), `${left.pid}\n`);
-      // A process id that now belongs to another program.
-      writeFileSync(join(workDir, `node_${rest[0]}.pid`), `${process.pid}\n`);
-      await using script = startProgram("bash", [RUN_SERVERS, "--phi-threshold", "none"], {
-        PORTS: [old, ...rest.slice(0, 4)].join(" "),
-        WORK_DIR: workDir,
-        START_DELAY: "0",
-        SKIP_BUILD: "1",
-      });
-      assert.equal((await script.ended).code, 1);
-      assert.match(script.output().out, /^Stopping the node of an earlier run: process \d+$/m);
-      assert.equal((await left.ended).code, 0);
-      assert.ok(isAlive(stranger.pid) && isAlive(process.pid));
-      assert.match(script.output().err, /node 1 has ended: caucus: --phi-threshold must be/);
-    } finally {
-      rmSync(workDir, { recursive: true });
-    }
+    using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-gossip-"));
+    const workDir = temporary.path;
+    await using left = startCaucus(["node", "--listen_addr", `127.0.0.1:${old}`]);
+    await using stranger = startCaucus(["node", "--listen_addr", `127.0.0.1:${other}`]);
+    await Promise.all([left.saw(/listening on/), stranger.saw(/listening on/)]);
+    writeFileSync(join(workDir, `node_${old}.pid`), `${left.pid}\n`);
+    // A process id that now belongs to another program.
+    writeFileSync(join(workDir, `node_${rest[0]}.pid`), `${process.pid}\n`);
+    await using script = startProgram("bash", [RUN_SERVERS, "--phi-threshold", "none"], {
+      PORTS: [old, ...rest.slice(0, 4)].join(" "),
+      WORK_DIR: workDir,
+      START_DELAY: "0",
+      SKIP_BUILD: "1",
+    });
+    assert.equal((await script.ended).code, 1);
+    assert.match(script.output().out, /^Stopping the node of an earlier run: process \d+$/m);
+    assert.equal((await left.ended).code, 0);
+    assert.ok(isAlive(stranger.pid) && isAlive(process.pid));
+    assert.match(script.output().err, /node 1 has ended: caucus: --phi-threshold must be/);
   });
 
   it("S0-60: names a port that is taken, and starts nothing on it", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -22,17 +22,14 @@ test(
   "S4-01, S4-10, S4-11, S4-12, S4-13: examples/raft-key-value/test-cluster.sh passes all its own checks",
   needs("bash", "curl"),
   async () => {
-    const workDir = mkdtempSync(join(tmpdir(), "caucus-test-"));
-    try {
-      await using script = startProgram("bash", [SCRIPT], await environmentOf(workDir));
-      const { code } = await script.ended;
-      const { out, err } = script.output();
-      assert.equal(code, 0, `${out}${err}`);
-      assert.match(out, /All steps passed\.\n$/);
-      assert.deepEqual(readdirSync(workDir).sort(), ["n1.log", "n2.log", "n3.log"]);
-    } finally {
-      rmSync(workDir, { recursive: true });
-    }
+    using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-test-"));
+    const workDir = temporary.path;
+    await using script = startProgram("bash", [SCRIPT], await environmentOf(workDir));
+    const { code } = await script.ended;
+    const { out, err } = script.output();
+    assert.equal(code, 0, `${out}${err}`);
+    assert.match(out, /All steps passed\.\n$/);
+    assert.deepEqual(readdirSync(workDir).sort(), ["n1.log", "n2.log", "n3.log"]);
   },
 );
 

@@ -1,7 +1,7 @@
 /** What the tests need to hand files of this repository to other programs. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { installed, needs } from "@caucus/base/testing";
@@ -34,7 +34,6 @@ export function run(program: string, ...argv: readonly string[]): Promise<string
   return outputOf(start(program, ...argv));
 }
 
-export async function temporaryFolder(): Promise<AsyncDisposable & { readonly path: string }> {
-  const path = await mkdtemp(join(tmpdir(), "caucus-programs-"));
-  return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
+export function temporaryFolder(): Promise<AsyncDisposable & { readonly path: string }> {
+  return mkdtempDisposable(join(tmpdir(), "caucus-programs-"));
 }

@@ -1,6 +1,6 @@
 /** Searches a Promela model with Spin, which writes a C program that does the search. */
 import { execFile } from "node:child_process";
-import { copyFile, mkdtemp, rm } from "node:fs/promises";
+import { copyFile, mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -53,22 +53,19 @@ const run = promisify(execFile);
 export async function search(options: SearchOptions): Promise<SearchOutcome> {
   const { depthMax = 10_000, isOptimized = true, megabytesMax = 3_000 } = options;
   const { timeoutMs = 900_000 } = options;
-  const cwd = await mkdtemp(join(tmpdir(), "caucus-spin-"));
-  try {
-    await copyFile(options.model, join(cwd, "model.pml"));
-    const macros = Object.entries(options.macros).map(([name, value]) => `-D${name}=${value}`);
-    const { stdout } = await run("spin", [...macros, "-a", "model.pml"], { cwd }).catch(printed);
-    // Spin prints nothing if all is well, and exits with 0 after some errors.
-    if (stdout !== "") throw new Error(`Spin refuses the model: ${stdout}`);
-    const flags = [...COMPILER_FLAGS, isOptimized ? "-O2" : "-O0", `-DMEMLIM=${megabytesMax}`];
-    await run("gcc", [...flags, "-o", "pan", "pan.c"], { cwd });
-    // -n leaves out the list of unreached statements, and -w gives the table 2^24 slots.
-    const args = [`-m${depthMax}`, "-n", "-w24"];
-    const limits = { cwd, timeout: timeoutMs, killSignal: "SIGINT" } as const;
-    return outcomeOf((await run(join(cwd, "pan"), args, limits).catch(printed)).stdout);
-  } finally {
-    await rm(cwd, { recursive: true, force: true });
-  }
+  await using temporary = await mkdtempDisposable(join(tmpdir(), "caucus-spin-"));
+  const cwd = temporary.path;
+  await copyFile(options.model, join(cwd, "model.pml"));
+  const macros = Object.entries(options.macros).map(([name, value]) => `-D${name}=${value}`);
+  const { stdout } = await run("spin", [...macros, "-a", "model.pml"], { cwd }).catch(printed);
+  // Spin prints nothing if all is well, and exits with 0 after some errors.
+  if (stdout !== "") throw new Error(`Spin refuses the model: ${stdout}`);
+  const flags = [...COMPILER_FLAGS, isOptimized ? "-O2" : "-O0", `-DMEMLIM=${megabytesMax}`];
+  await run("gcc", [...flags, "-o", "pan", "pan.c"], { cwd });
+  // -n leaves out the list of unreached statements, and -w gives the table 2^24 slots.
+  const args = [`-m${depthMax}`, "-n", "-w24"];
+  const limits = { cwd, timeout: timeoutMs, killSignal: "SIGINT" } as const;
+  return outcomeOf((await run(join(cwd, "pan"), args, limits).catch(printed)).stdout);
 }
 
 /** Turns the failure of a program into its output, followed by the cause. */

@@ -1,7 +1,7 @@
 /** The manual's recipe undoes three deletions of objects with owners, each in a namespace of its own, and that of a claim. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { compareTexts } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
@@ -266,7 +266,6 @@ export async function undoesDeletionsOfOwners(
   await eventually("the volume is destroyed", () => !existsSync(disk.path), START_MS_MAX);
 }
 
-async function createDisk(): Promise<AsyncDisposable & { readonly path: string }> {
-  const path = await mkdtemp("/tmp/caucus-volume-");
-  return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
+function createDisk(): Promise<AsyncDisposable & { readonly path: string }> {
+  return mkdtempDisposable("/tmp/caucus-volume-");
 }

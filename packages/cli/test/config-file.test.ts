@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -272,29 +272,26 @@ describe("a bad configuration file", () => {
   });
 
   it("S3-16: says why it can't be read", () => {
-    const directory = mkdtempSync(join(tmpdir(), "caucus-test-"));
+    using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-test-"));
+    const directory = temporary.path;
     const reasonOf = (path: string): string => {
       const result = readConfigText(path);
       assert.ok(result.kind === "error");
       assert.ok(result.message.startsWith(`Failed to read config file '${path}': `));
       return result.message.slice(result.message.indexOf("': ") + 3);
     };
-    try {
-      assert.equal(reasonOf(join(directory, "missing")), "it does not exist");
-      assert.equal(reasonOf(directory), "it is a directory");
-      assert.equal(reasonOf("/dev/null"), "it is not a regular file");
-      const file = join(directory, "n.toml");
-      writeFileSync(file, Buffer.alloc(CONFIG_FILE_BYTES_MAX + 1));
-      assert.equal(reasonOf(file), "it must have at most 65536 bytes, not 65537");
-      writeFileSync(file, Buffer.from([0x61, 0xff]));
-      assert.match(reasonOf(file), /^line 1: it must be UTF-8/);
-      assert.equal(reasonOf(join(file, "below")), "it does not exist");
-      writeFileSync(file, "");
-      assert.deepEqual(readConfigText(file), { kind: "text", text: "" });
-      writeFileSync(file, "\ufeffid = 1");
-      assert.deepEqual(readConfigText(file), { kind: "text", text: "id = 1" });
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    assert.equal(reasonOf(join(directory, "missing")), "it does not exist");
+    assert.equal(reasonOf(directory), "it is a directory");
+    assert.equal(reasonOf("/dev/null"), "it is not a regular file");
+    const file = join(directory, "n.toml");
+    writeFileSync(file, Buffer.alloc(CONFIG_FILE_BYTES_MAX + 1));
+    assert.equal(reasonOf(file), "it must have at most 65536 bytes, not 65537");
+    writeFileSync(file, Buffer.from([0x61, 0xff]));
+    assert.match(reasonOf(file), /^line 1: it must be UTF-8/);
+    assert.equal(reasonOf(join(file, "below")), "it does not exist");
+    writeFileSync(file, "");
+    assert.deepEqual(readConfigText(file), { kind: "text", text: "" });
+    writeFileSync(file, "\ufeffid = 1");
+    assert.deepEqual(readConfigText(file), { kind: "text", text: "id = 1" });
   });
 });

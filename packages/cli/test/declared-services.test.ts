@@ -1,18 +1,15 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtempDisposable, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { type Ran, runCommand } from "../testing/run-command.ts";
 
 async function shown(text: string, ...flags: readonly string[]): Promise<Ran> {
-  const folder = await mkdtemp(join(tmpdir(), "caucus-services-"));
-  try {
-    await writeFile(join(folder, "node.toml"), text);
-    return await runCommand(["config", "show", "--conf", join(folder, "node.toml"), ...flags]);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+  await using temporary = await mkdtempDisposable(join(tmpdir(), "caucus-services-"));
+  const folder = temporary.path;
+  await writeFile(join(folder, "node.toml"), text);
+  return await runCommand(["config", "show", "--conf", join(folder, "node.toml"), ...flags]);
 }
 
 test("caucus config shows the services of a file, however TOML writes them, but not their headers", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -21,23 +21,20 @@ Module._load = function (request, ...rest) {
 
 describe("caucus demo", () => {
   it("uses LMDB where RocksDB has no build, and fails when no node is left", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "caucus-test-"));
-    try {
-      const block = join(directory, "block-rocksdb.cjs");
-      writeFileSync(block, BLOCK_ROCKSDB);
-      const portBase = await freePortRow(6);
-      await using started = startCaucus(["demo", ...portFlags(portBase)], {
-        NODE_OPTIONS: `--require ${block}`,
-      });
-      await started.saw(/Ctrl\+C stops all nodes\.\n/);
-      const cluster = await fetch(`http://127.0.0.1:${portBase}/api/cluster`);
-      assert.match(await cluster.text(), /"storage":"lmdb"/);
-      for (const pid of nodePidsOf(started)) process.kill(pid, "SIGKILL");
-      assert.equal((await started.ended).code, EXIT_CODES.failure.code);
-      assert.match(started.output().err, /^caucus: all nodes have ended\n$/);
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-test-"));
+    const directory = temporary.path;
+    const block = join(directory, "block-rocksdb.cjs");
+    writeFileSync(block, BLOCK_ROCKSDB);
+    const portBase = await freePortRow(6);
+    await using started = startCaucus(["demo", ...portFlags(portBase)], {
+      NODE_OPTIONS: `--require ${block}`,
+    });
+    await started.saw(/Ctrl\+C stops all nodes\.\n/);
+    const cluster = await fetch(`http://127.0.0.1:${portBase}/api/cluster`);
+    assert.match(await cluster.text(), /"storage":"lmdb"/);
+    for (const pid of nodePidsOf(started)) process.kill(pid, "SIGKILL");
+    assert.equal((await started.ended).code, EXIT_CODES.failure.code);
+    assert.match(started.output().err, /^caucus: all nodes have ended\n$/);
   });
 });
 

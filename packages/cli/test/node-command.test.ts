@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -55,23 +55,20 @@ describe("caucus node with a member that ends by itself", () => {
   }
 
   it("says why also when it can't be asked any more how far it had come", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "caucus-node-"));
-    try {
-      const conf = join(directory, "node1.toml");
-      writeFileSync(conf, "");
-      const member: RunningMember = {
-        failed: new Promise((resolve) => {
-          setImmediate(() => resolve(new ExitError("refused", "the reason")));
-        }),
-        progress: () => assert.fail("its storage is closed"),
-        stop: async () => {},
-      };
-      const ran = await runNode(async () => member, "--conf", conf);
-      assert.equal(ran.code, EXIT_CODES.refused.code);
-      assert.equal(ran.err, "caucus: the reason\n");
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-node-"));
+    const directory = temporary.path;
+    const conf = join(directory, "node1.toml");
+    writeFileSync(conf, "");
+    const member: RunningMember = {
+      failed: new Promise((resolve) => {
+        setImmediate(() => resolve(new ExitError("refused", "the reason")));
+      }),
+      progress: () => assert.fail("its storage is closed"),
+      stop: async () => {},
+    };
+    const ran = await runNode(async () => member, "--conf", conf);
+    assert.equal(ran.code, EXIT_CODES.refused.code);
+    assert.equal(ran.err, "caucus: the reason\n");
   });
 
   it("gives the member what the flags say", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync, readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -22,24 +22,17 @@ function packagesLoadedBy(...argv: readonly string[]): Promise<ReadonlySet<strin
 async function packagesLoadedIn(
   run: (env: NodeJS.ProcessEnv) => Promise<unknown>,
 ): Promise<ReadonlySet<string>> {
-  const directory = mkdtempSync(join(tmpdir(), "caucus-loaded-"));
-  try {
-    await run({ ...process.env, NODE_V8_COVERAGE: directory });
-    // That of the main thread.
-    const report = readdirSync(directory).find((name) => name.endsWith("-0.json")) ?? "";
-    const { result } = JSON.parse(readFileSync(join(directory, report), "utf8")) as {
-      readonly result: readonly { readonly url: string }[];
-    };
-    // The defaults of a package are numbers for the flags, and import nothing else of it.
-    const urls = result
-      .map(({ url }) => url)
-      .filter((url) => !url.endsWith("etcd/src/defaults.ts"));
-    return new Set(
-      urls.flatMap((url) => /(?:packages|node_modules)\/([^/]+)/.exec(url)?.[1] ?? []),
-    );
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-loaded-"));
+  const directory = temporary.path;
+  await run({ ...process.env, NODE_V8_COVERAGE: directory });
+  // That of the main thread.
+  const report = readdirSync(directory).find((name) => name.endsWith("-0.json")) ?? "";
+  const { result } = JSON.parse(readFileSync(join(directory, report), "utf8")) as {
+    readonly result: readonly { readonly url: string }[];
+  };
+  // The defaults of a package are numbers for the flags, and import nothing else of it.
+  const urls = result.map(({ url }) => url).filter((url) => !url.endsWith("etcd/src/defaults.ts"));
+  return new Set(urls.flatMap((url) => /(?:packages|node_modules)\/([^/]+)/.exec(url)?.[1] ?? []));
 }
 
 test("a command that asks a cluster loads no node, no server and no parser of files", async () => {

@@ -1,5 +1,5 @@
 /** The etcd that is installed, with an empty store, on ports of its own. */
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startEtcd } from "@caucus/base/testing";
@@ -12,16 +12,13 @@ const CATCH_UP_MS = 300;
 export async function withLiveEtcd<T>(
   body: (player: Player, port: number) => Promise<T>,
 ): Promise<T> {
-  const directory = await mkdtemp(join(tmpdir(), "caucus-etcd-"));
+  await using temporary = await mkdtempDisposable(join(tmpdir(), "caucus-etcd-"));
+  const directory = temporary.path;
+  await using etcd = await startEtcd(directory, "http", ["--unsafe-no-fsync", "--bcrypt-cost=4"]);
+  const client = connect("grpc", etcd.port);
   try {
-    await using etcd = await startEtcd(directory, "http", ["--unsafe-no-fsync", "--bcrypt-cost=4"]);
-    const client = connect("grpc", etcd.port);
-    try {
-      return await body(new Player(client, CATCH_UP_MS), etcd.port);
-    } finally {
-      client.close();
-    }
+    return await body(new Player(client, CATCH_UP_MS), etcd.port);
   } finally {
-    await rm(directory, { recursive: true, force: true });
+    client.close();
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, mkdtempDisposable, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
@@ -59,23 +59,20 @@ test(
 );
 
 test("a node that can't read its data directory lets go of it", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "caucus-newer-"));
+  await using temporary = await mkdtempDisposable(join(tmpdir(), "caucus-newer-"));
+  const directory = temporary.path;
   const open = (): ReturnType<typeof openStorage> =>
     openStorage({ directory, engine: "lmdb", label: 1 });
-  try {
-    const storage = await open();
-    await storage.identity.changePromise(() => '{"format":99}');
-    await storage.close();
-    const starting = startNode({
-      label: 1,
-      storage: "lmdb",
-      dataDirectory: directory,
-      rpcAddress: "127.0.0.1:1",
-      apiAddress: "127.0.0.1:1",
-    });
-    await assert.rejects(starting, /has format 99/);
-    await (await open()).close();
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  const storage = await open();
+  await storage.identity.changePromise(() => '{"format":99}');
+  await storage.close();
+  const starting = startNode({
+    label: 1,
+    storage: "lmdb",
+    dataDirectory: directory,
+    rpcAddress: "127.0.0.1:1",
+    apiAddress: "127.0.0.1:1",
+  });
+  await assert.rejects(starting, /has format 99/);
+  await (await open()).close();
 });

@@ -1,6 +1,6 @@
 /** Starts the programs of the process tests, reads their output and ends them. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -78,7 +78,6 @@ export function startProgram(command: string, args: readonly string[]): Program 
   };
 }
 
-export async function temporaryDirectory(): Promise<{ path: string; remove(): Promise<void> }> {
-  const path = await mkdtemp(join(tmpdir(), "caucus-storage-"));
-  return { path, remove: () => rm(path, { recursive: true, force: true }) };
+export function temporaryDirectory(): Promise<{ path: string; remove(): Promise<void> }> {
+  return mkdtempDisposable(join(tmpdir(), "caucus-storage-"));
 }

@@ -3,7 +3,7 @@
  * this machine: to publish them, run the printed commands.
  */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempDisposableSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -23,20 +23,16 @@ if (repository === undefined || !/^https:\/\/[^/]+\/.+/.test(repository)) {
 
 rmSync(TARGET, { recursive: true, force: true });
 mkdirSync(TARGET);
-const staged = mkdtempSync(join(tmpdir(), "caucus-release-"));
-try {
-  for (const folder of PUBLISHED) {
-    const target = join(staged, folder);
-    stagePublished(folder, target, repository);
-    pack(target);
-  }
-  const { version } = JSON.parse(readFileSync("package.json", "utf8")) as { version: string };
-  console.log(`\nNothing was published. To publish version ${version}, in this order:`);
-  for (const folder of PUBLISHED) {
-    console.log(`  npm publish ${TARGET}/caucus-${folder.split("/").at(-1)}-${version}.tgz`);
-  }
-} finally {
-  rmSync(staged, { recursive: true, force: true });
+using staged = mkdtempDisposableSync(join(tmpdir(), "caucus-release-"));
+for (const folder of PUBLISHED) {
+  const target = join(staged.path, folder);
+  stagePublished(folder, target, repository);
+  pack(target);
+}
+const { version } = JSON.parse(readFileSync("package.json", "utf8")) as { version: string };
+console.log(`\nNothing was published. To publish version ${version}, in this order:`);
+for (const folder of PUBLISHED) {
+  console.log(`  npm publish ${TARGET}/caucus-${folder.split("/").at(-1)}-${version}.tgz`);
 }
 
 function pack(folder: string): void {

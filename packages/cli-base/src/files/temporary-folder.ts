@@ -1,11 +1,11 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { type DisposableTempDir, mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ExitError, isDiskFull, systemCode } from "../command/exit-codes.ts";
 
 /** Makes a private folder in TMPDIR, whose name begins with `prefix`. */
-export function makeTemporaryFolder(prefix: string): Promise<string> {
-  return mkdtemp(join(tmpdir(), prefix)).catch((thrown: unknown) => {
+export function makeTemporaryFolder(prefix: string): Promise<DisposableTempDir> {
+  return mkdtempDisposable(join(tmpdir(), prefix)).catch((thrown: unknown) => {
     throw new ExitError(
       isDiskFull(thrown) ? "diskFull" : "failure",
       `TMPDIR can't be written: ${tmpdir()} gives ${systemCode(thrown)}; set that variable to a writable folder`,
@@ -19,10 +19,6 @@ export async function withTemporaryFolder<Result>(
   prefix: string,
   work: (directory: string) => Promise<Result>,
 ): Promise<Result> {
-  const directory = await makeTemporaryFolder(prefix);
-  try {
-    return await work(directory);
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  await using folder = await makeTemporaryFolder(prefix);
+  return await work(folder.path);
 }

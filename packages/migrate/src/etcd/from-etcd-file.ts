@@ -1,6 +1,6 @@
 /** `caucus import FILE --data-dir DIR`: makes the first node of a new cluster from a snapshot of etcd. */
 import { existsSync } from "node:fs";
-import { type FileHandle, open, rm, stat } from "node:fs/promises";
+import { type FileHandle, open, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -29,7 +29,7 @@ export async function importEtcdFile(
   const path = [join(given, "member/snap/db"), join(given, "snap/db")].find(existsSync) ?? given;
   // Only a database can tell what is left of each key, so a dry run makes one too.
   const scratch = dryRun ? await makeTemporaryFolder("caucus-import-") : undefined;
-  const directory = scratch ?? resolve(dataDir ?? "");
+  const directory = scratch?.path ?? resolve(dataDir ?? "");
   const place = { source: path, directory };
   const report = await moving(
     { store: "etcd", directory },
@@ -57,7 +57,7 @@ export async function importEtcdFile(
         );
       } finally {
         await file?.close();
-        if (scratch !== undefined) await rm(scratch, { recursive: true, force: true });
+        await scratch?.remove();
       }
     },
   );

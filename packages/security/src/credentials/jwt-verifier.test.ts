@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHmac, generateKeyPairSync } from "node:crypto";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtempDisposable, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -21,17 +21,14 @@ async function withVerifier(
   { keys = JwtIssuer.keySet(first, rsa), ...options }: Partial<JwtOptions> & { keys?: string },
   use: (verifier: JwtVerifier, keysFile: string) => Promise<unknown>,
 ): Promise<void> {
-  const directory = await mkdtemp(join(tmpdir(), "caucus-jwt-"));
+  await using temporary = await mkdtempDisposable(join(tmpdir(), "caucus-jwt-"));
+  const directory = temporary.path;
   const keysFile = join(directory, "keys");
-  try {
-    await writeFile(keysFile, keys);
-    const { audience, issuer } = first;
-    const usual = { keysFile, audience, issuer, jwtReloadMs: 3_600_000 };
-    const verifier = await JwtVerifier.open({ ...usual, ...options });
-    await use(verifier, keysFile).finally(() => verifier.close());
-  } finally {
-    await rm(directory, { recursive: true });
-  }
+  await writeFile(keysFile, keys);
+  const { audience, issuer } = first;
+  const usual = { keysFile, audience, issuer, jwtReloadMs: 3_600_000 };
+  const verifier = await JwtVerifier.open({ ...usual, ...options });
+  await use(verifier, keysFile).finally(() => verifier.close());
 }
 
 async function accepted(verifier: JwtVerifier, text: string): Promise<VerifiedJwt> {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, test } from "node:test";
@@ -9,14 +9,11 @@ import { asJsonLines, followLog, lastLine } from "./follow-log.ts";
 const LONG = "x".repeat(100_000);
 
 async function withLog(text: string, body: (path: string) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), "caucus-log-"));
-  try {
-    const path = join(directory, "node1.log");
-    writeFileSync(path, text);
-    await body(path);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "caucus-log-"));
+  const directory = temporary.path;
+  const path = join(directory, "node1.log");
+  writeFileSync(path, text);
+  await body(path);
 }
 
 async function shown(path: string, lines: number): Promise<string> {
