@@ -61,6 +61,7 @@ test("a prefix and a permission that are spelled as the other are refused", asyn
   assert.match((await run("auth role set b read=app/")).err, /only the one key.*'read=app\/\*'/);
   assert.doesNotMatch((await run("auth role list")).out, /^b /m);
   assert.equal((await run("auth role set b read=app/ --literal")).code, 0);
+  assert.equal((await run("auth role set b read=app/ read=app/*")).code, 0);
 
   await run("auth quota set app/ --keys-max 9");
   await run("throttle set token:app --rate 9");

@@ -108,7 +108,13 @@ test("E16: a secured cluster gives a snapshot that opens nothing, and locks nobo
     return out;
   };
   await eventually("a role", () => caucus("auth role set logs read,write=logs/* metrics"));
-  for (const user of ["root --roles admin", "app --roles logs,reader", "off --disabled", "host"])
+  for (const user of [
+    "root --roles admin",
+    "app --roles logs,reader",
+    "off",
+    "off --disabled",
+    "host",
+  ])
     await caucus(`auth user set user:${user}`);
   await caucus("auth user set cert:host --disabled");
   await caucus("auth quota set jobs/ --keys-max 2");

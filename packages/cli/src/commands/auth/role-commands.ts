@@ -52,7 +52,9 @@ const SET = defineChange({
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [name = "", ...permissions]) {
-    const folder = permissions.find((each) => /=.*\/$/.test(each));
+    const folder = permissions.find(
+      (each) => /=.*\/$/.test(each) && !permissions.includes(`${each}*`),
+    );
     if (folder !== undefined && !flags.literal)
       throw new ExitError(
         "usage",

@@ -119,7 +119,7 @@ export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
     fields: { prefix: bytesField(), bytesMax: NAMED_LIMIT, keysMax: NAMED_LIMIT },
     variant: {
       isFor: ({ bytesMax, keysMax }) => bytesMax === undefined || keysMax === undefined,
-      number: 66,
+      number: 65,
       level: STATE_LEVEL.keptLimits,
       fields: { prefix: bytesField(), bytesMax: optional(VARINT), keysMax: optional(VARINT) },
     },
