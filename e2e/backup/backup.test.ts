@@ -290,8 +290,8 @@ test("S3-74: a backup is restored and recovered, with a new secret too, and clie
 test("K197: a backup right after a compaction lacks the values that were removed", async () => {
   const client = newClient();
   // The sweep takes the oldest revisions first, and needs several entries for these.
-  for (let round = 0; round < 20; round++)
-    await Promise.all(Array.from({ length: 100 }, (_, n) => client.write(`churn/${n}`, "v")));
+  for (let round = 0; round < 150; round++)
+    await Promise.all(Array.from({ length: 10 }, (_, n) => client.write(`churn/${n}`, "v")));
   await client.write("small", "hunter2");
   await client.write("large", "hunter2".repeat(500));
   await client.write("small", "new");
