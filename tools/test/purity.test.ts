@@ -25,7 +25,12 @@ const CORE_FILE = "packages/raft/src/core/identity.ts";
 const original = readFileSync(join(root, CORE_FILE), "utf8");
 
 const copy = mkdtempSync(join(tmpdir(), "caucus-purity-"));
-for (const path of ["tsconfig.base.json", "tsconfig.pure.json", "biome.json"]) {
+for (const path of [
+  "tsconfig.base.json",
+  "tsconfig.pure.json",
+  "biome.json",
+  "tools/biome-exceptions.json",
+]) {
   cpSync(join(root, path), join(copy, path));
 }
 cpSync(join(root, "packages/raft/package.json"), join(copy, "packages/raft/package.json"));

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createSeededRng, silentLogger } from "@caucus/base";
+import { createSeededRng, RELEASE, silentLogger } from "@caucus/base";
 import { SnapshotChunkWriter } from "@caucus/kv";
 import type { Member, Message, SnapshotOutcome } from "@caucus/raft";
 import {
@@ -106,6 +106,7 @@ test("N71 N64: a stranger does not move a member that answers where it is, and w
         lastIndex: lastIndex + 9,
         isDiscovered: false,
         stateLevel,
+        release: RELEASE,
       };
       const reply = await calls.join(leader.address, request, 5_000);
       assert.deepEqual(reply.kind, "wait", JSON.stringify(reply));

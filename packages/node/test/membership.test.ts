@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { RELEASE } from "@caucus/base";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { DurableMemory } from "./durable-memory.ts";
 import {
@@ -159,6 +160,7 @@ describe("a removed key", CONCURRENTLY, () => {
         lastIndex: 9_999,
         isDiscovered: false,
         stateLevel: KNOWN_STATE_LEVEL,
+        release: RELEASE,
       });
       assert.equal(reply.kind, "removed");
       // N48: the process keeps running and reports the removal, even after a restart.
