@@ -131,13 +131,9 @@ test("K133: catalog/register makes one entry, and one that is refused leaves not
 
   await using old = await startRegistryNode({}, 9);
   const url = `http://127.0.0.1:${old.port}/v1/catalog/register`;
-  assert.equal(await (await fetch(url, { method: "PUT", body: entry("far", 2) })).text(), "true");
-  assert.equal(old.node.service.status().stateLevel, 9);
-  const catalog = old.running.registry.catalog();
-  assert.deepEqual(
-    [catalog.node("far")?.checks.length, catalog.instance("far", "db")?.service],
-    [2, "db"],
-  );
+  const refused = await fetch(url, { method: "PUT", body: entry("far", 2) });
+  assert.match(`${refused.status} ${await refused.text()}`, /^409 .*needs state level 10/);
+  assert.equal(old.running.registry.catalog().node("far"), undefined);
 });
 
 test("the operator's routes show the members of Raft", async () => {

@@ -92,16 +92,16 @@ test("V27: below level 13, the refusal names the address and the level, and noth
   assert.equal(await json(node, "/v1/catalog/node/far?consistent"), null);
 });
 
-test("V27: below level 13, a declared host:port is taken apart, and a declared URL is a warning", async () => {
+test("V27: below level 13, a declared URL is a warning, and keeps no other instance out", async () => {
   await using node = await startRegistryNode({}, 12, [
-    newRegistration({ service: "split", address: "host:81" }),
+    newRegistration({ service: "plain", address: "host", port: 81 }),
     newRegistration({ service: "url", address: URL_OF_GRPC }),
   ]);
   const { registry } = node.running;
   await eventually("it warns", () =>
     /grpc:.*needs state level 13/.test(registry.warnings().join()),
   );
-  const [{ address, port }] = (await json(node, "/api/services/split")).instances;
+  const [{ address, port }] = (await json(node, "/api/services/plain")).instances;
   assert.deepEqual([address, port], ["host", 81]);
 });
 

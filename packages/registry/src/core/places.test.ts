@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatAddress } from "@caucus/base";
-import { newRegistration } from "./definitions.ts";
-import { placeOf, withHostAsAddress } from "./places.ts";
+import { placeOf } from "./places.ts";
 import type { ServiceEntry } from "./service-view.ts";
 
 test("V27: a host is found in the usual forms of an address", () => {
@@ -24,19 +23,5 @@ test("V27: a host is found in the usual forms of an address", () => {
     const entry = { instance: { address, port }, node: { address: "https://node.test/" } };
     const place = placeOf(entry as ServiceEntry);
     assert.equal(place && formatAddress(place), wanted, address);
-  }
-});
-
-test("V27: host:port has an older form, unless that would lose a scheme or a port", () => {
-  for (const [address, port, wanted] of [
-    ["[::1]:81", 0, "::1 81"],
-    ["[::1]", 81, "::1 81"],
-    ["[::]:81", 81, " 81"],
-    ["h:1", 2, undefined],
-    ["http://h", 1, undefined],
-    ["h", 1, undefined],
-  ] as const) {
-    const older = withHostAsAddress(newRegistration({ service: "web", address, port }));
-    assert.equal(older && `${older.address} ${older.port}`, wanted, address);
   }
 });

@@ -11,7 +11,6 @@ import {
 } from "@caucus/kv";
 import type { CatalogChange } from "../core/catalog.ts";
 import { isDeclaredCheck } from "../core/definitions.ts";
-import { withHostAsAddress } from "../core/places.ts";
 import { factsTextOf, gossips } from "../core/presence/fleet-agents.ts";
 import { FLEET_RENEW_EVERY_MS, mark, RENEW_EVERY_MS } from "../core/presence/presences.ts";
 import { type AttachedCheck, AttachedChecks, UNKNOWN_INSTANCE_CHECK } from "./attached-checks.ts";
@@ -19,12 +18,7 @@ import type { Follower } from "./follower.ts";
 import { OwnRegistrations } from "./own-registrations.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Timers } from "./ports.ts";
-import {
-  isLastingRefusal,
-  isRegistered,
-  needsNewestLevel,
-  registering,
-} from "./registry-writes.ts";
+import { isLastingRefusal, isRegistered, registering } from "./registry-writes.ts";
 import { writeAs } from "./write-as.ts";
 
 /** A node is cut off when it has not been level with its leader for so many renewals. */
@@ -275,9 +269,7 @@ export class OwnNode {
     const outcomes = await Promise.allSettled(
       commands.map(async ([declaring, registration]) => {
         const command = this.registrations.withLastResults(declaring);
-        await writeAs(this.#parts.link, command, this.#parts).catch((thrown) =>
-          this.#writeOlderForm(command, thrown),
-        );
+        await writeAs(this.#parts.link, command, this.#parts);
         if (registration !== undefined) registrations.add(registration);
       }),
     );
@@ -343,14 +335,6 @@ export class OwnNode {
       return;
     if (CaucusError.from(failure).code === "invalid_argument")
       await writeAs(link, { ...command, reason: TOO_MANY_CHECKS }, this.#parts);
-  }
-
-  /** Service files with `host:port` as an address must go on working below state level 13. */
-  async #writeOlderForm(command: RegistryCommand, refusal: unknown): Promise<void> {
-    if (command.kind !== "register-instance" || !needsNewestLevel(refusal)) throw refusal;
-    const registration = withHostAsAddress(command.registration);
-    if (registration === undefined) throw refusal;
-    await writeAs(this.#parts.link, { ...command, registration }, this.#parts);
   }
 }
 

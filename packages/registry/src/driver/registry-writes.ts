@@ -14,7 +14,6 @@ import {
   type RegistryCommand,
   type RegistryNode,
   registrationProblem,
-  STATE_LEVEL,
   spellingOf,
 } from "@caucus/kv";
 import type { Catalog } from "../core/catalog.ts";
@@ -104,20 +103,14 @@ export class RegistryWrites {
     if (owner === name) this.#parts.registered?.(registration.id);
   }
 
-  /** K133: one entry for all of it. Below state level 10, each part is a write of its own. */
+  /** K133: one entry for all of it. */
   async registerEntry(entry: Entry): Promise<void> {
     const { checks, external, registration } = entry;
     const node = foldCase(entry.node);
     const parts =
       checks.length + Number(external !== undefined) + Number(registration !== undefined);
-    try {
-      if (parts > 1 || (external !== undefined && entry.node !== node))
-        return await this.#registerAtOnce(entry);
-    } catch (thrown) {
-      // The parts would leave the node without the instance that needs the level.
-      if (CaucusError.from(thrown).reason !== "state_level" || needsNewestLevel(thrown))
-        throw thrown;
-    }
+    if (parts > 1 || (external !== undefined && entry.node !== node))
+      return await this.#registerAtOnce(entry);
     if (external !== undefined) await this.putExternalNode({ ...external, name: node });
     if (registration !== undefined) await this.register(registration, { keepsChecks: true, node });
     for (const [id, check] of checks) await this.setCheck({ node, id }, check);
@@ -369,15 +362,8 @@ function checksOf({ checks, id }: Registration): HeldCheck[] {
 /** Whether a refusal lasts until somebody changes something. */
 export function isLastingRefusal(thrown: unknown): boolean {
   const lasting = ["unauthenticated", "permission_denied", "invalid_argument", "quota_exceeded"];
-  return lasting.includes(CaucusError.from(thrown).code) || needsNewestLevel(thrown);
-}
-
-/** Whether a write was refused for what it holds, so that it fails until the cluster is upgraded. */
-export function needsNewestLevel(thrown: unknown): boolean {
-  const { message, reason } = CaucusError.from(thrown);
-  return (
-    reason === "state_level" && message.includes(`needs state level ${STATE_LEVEL.textAddresses}`)
-  );
+  const { code, reason } = CaucusError.from(thrown);
+  return lasting.includes(code) || reason === "state_level";
 }
 
 function notFound(message: string): CaucusError {
