@@ -15,6 +15,7 @@ import {
   readCounters,
   readLastUndated,
   revisionsAround,
+  STATE_LEVEL,
   type StateReader,
   unguarded,
 } from "@caucus/kv";
@@ -126,10 +127,14 @@ export const FIND_REVISION: ReadTask<RevisionQuery, DatedRevision> = {
     if (found !== undefined && found.dateMs !== 0) return found;
     const counters = readCounters(state);
     const oldest = oldestRevision(counters);
+    const undated =
+      counters.level < STATE_LEVEL.datedHistory
+        ? `revisions have dates only from state level ${STATE_LEVEL.datedHistory}, and this is level ${counters.level} (see caucus cluster upgrade status)`
+        : "no revision has a date yet";
     const before = next && next.revision > oldest ? `, which follows ${next.revision - 1}` : "";
     const cause = next
       ? `the earliest time is ${new Date(next.dateMs).toISOString()}, that of revision ${next.revision}${before}`
-      : "no revision has a date yet";
+      : undated;
     const problem =
       from === undefined
         ? `${new Date(dateMs).toISOString()} is before the dated history: ${cause}`
