@@ -35,7 +35,8 @@ for (const path of [
 }
 cpSync(join(root, "packages/raft/package.json"), join(copy, "packages/raft/package.json"));
 mkdirSync(dirname(join(copy, CORE_FILE)), { recursive: true });
-symlinkSync(join(root, "node_modules"), join(copy, "node_modules"), "junction");
+for (const name of ["node_modules", "dist"])
+  symlinkSync(join(root, name), join(copy, name), "junction");
 after(() => rmSync(copy, { recursive: true, force: true }));
 
 interface ToolResult {
