@@ -43,8 +43,6 @@ test("a command changes only what it names, and two at once lose neither change"
 
     // The certificate's record shows that somebody has this name.
     assert.equal((await one("auth user set user:1 --disabled")).code, 0);
-    // An earlier slip has left this name, which makes it no more right.
-    assert.equal((await one("auth user set user:anne --disabled")).code, 8);
     assert.match((await one("auth role set reader --streams 1")).err, /built/);
   });
 });

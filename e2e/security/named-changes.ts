@@ -54,7 +54,12 @@ export async function assertKeepsUnnamed(run: Run): Promise<void> {
   assert.match(await refusal(`auth user set ${ann}`), /^2 .*exists.*--no-roles/);
   assert.equal(await user("--roles reader", "--enabled"), `${ann} reader no no`);
   assert.match(await refusal(`auth user set ${ann} --roles=`), /^2 /);
-  assert.match(await refusal(`auth user set ${ann}e --disabled`), /^8 .*no user had that name/);
+  for (const attempt of ["first", "second"])
+    assert.match(
+      await refusal(`auth user set ${ann}e --disabled`),
+      /^8 .*no user had that name/,
+      attempt,
+    );
   assert.equal(await rowAfter(run, "user", `${ann}e`), `${ann}e none yes no`);
   assert.equal(await user("--no-roles"), `${ann} none no no`);
 

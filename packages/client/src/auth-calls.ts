@@ -226,7 +226,8 @@ function updatesOf(loop: RequestLoop): Pick<AuthCalls, "setUser" | "updateQuota"
           const kept = users.find((each) => each.name === name);
           const whole = { ...changes, roles: user.roles ?? kept?.roles };
           const receipt = await change(loop, readUserReceipt, "users", name, call, whole);
-          return { ...receipt, wasKnown: kept !== undefined };
+          const isOnlyDisabled = kept?.isDisabled && kept.roles.length === 0 && !kept.hasPassword;
+          return { ...receipt, wasKnown: kept !== undefined && !isOnlyDisabled };
         },
       );
     },
