@@ -9,6 +9,7 @@ import {
 } from "./test-files.ts";
 
 const PATHS = [
+  "packages/kv/test/fixtures/example.test.ts",
   "e2e/programs/vault.test.ts",
   "packages/kv/src/core/apply.ts",
   "packages/kv/src/core/apply.test.ts",

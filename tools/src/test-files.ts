@@ -40,6 +40,9 @@ const SLOW_FILES = [
   "sim/test/trailing-leader",
 ];
 
+/** A fixture may be a test of the manual's, which runs only against an install. */
+const TEST_FILE = /^(?!.*\/fixtures\/).*\.test\.ts$/;
+
 export function suiteOf(source: string): Suite {
   if (source.endsWith(".long.test.ts")) return "long";
   if (source.endsWith(".proof.test.ts")) return "proof";
@@ -100,7 +103,7 @@ export function selectTestFiles(
   paths: readonly string[],
   selection: TestSelection,
 ): readonly string[] {
-  return paths.filter((path) => path.endsWith(".test.ts") && isSelected(path, selection));
+  return paths.filter((path) => TEST_FILE.test(path) && isSelected(path, selection));
 }
 
 /** Reads the arguments of `npm test`. Throws for an unknown option and names the allowed ones. */
