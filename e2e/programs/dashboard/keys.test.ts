@@ -176,8 +176,11 @@ async function followsLeftSave() {
   await ui.click("link", "late (Save has failed)");
   await ui.shows(/theirs\s+Yours\s+mine/, ".conflict");
   const request = await saveAndLeave("Replace it with mine");
+  // The view that returns must read the key before the write, or that read alone would show the result.
+  const read = ui.page.waitForResponse(/api\/consistent_read/);
   await ui.page.goBack();
   await ui.page.locator("textarea[readonly]").waitFor();
+  await read;
   await request.continue();
   await ui.shows(/Version\s+3/, ".facts");
   assert.doesNotMatch(await ui.page.locator("main").innerText(), /unsaved/i);

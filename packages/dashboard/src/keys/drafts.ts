@@ -1,6 +1,7 @@
 /** Text that was typed and not saved. It outlasts its editor, and the end of a token. */
 import type { CaucusError } from "@caucus/client";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Live } from "../parts/use-live.ts";
 import type { Version } from "./guarded-writes.ts";
 import type { EditedForm } from "./value-forms.ts";
 
@@ -29,10 +30,15 @@ type Attempt =
   | { readonly kind: "failed"; readonly error: CaucusError }
   | { readonly kind: "conflict"; readonly stored: Version | undefined };
 
+interface OpenEditor {
+  readonly live?: Pick<Live<unknown>, "refresh"> | undefined;
+  readonly close: (saved?: string) => void;
+}
+
 const drafts = new Map<string, Draft>();
 const listeners = new Set<() => void>();
 /** The editor that is on the screen. */
-let editor: { readonly id: string; readonly close: (saved?: string) => void } | undefined;
+let editor: { readonly id: string; readonly latest: { readonly current: OpenEditor } } | undefined;
 
 addEventListener("beforeunload", (event) => {
   if (hasDrafts()) event.preventDefault();
@@ -56,12 +62,12 @@ export function useDrafts(): void {
   }, []);
 }
 
-export function useOpenEditor(place: DraftPlace, close: (saved?: string) => void): void {
+export function useOpenEditor(place: DraftPlace, own: OpenEditor): void {
   useDrafts();
-  const latest = useRef(close);
-  latest.current = close;
+  const latest = useRef(own);
+  latest.current = own;
   useLayoutEffect(() => {
-    editor = { id: idOf(place), close: (saved) => latest.current(saved) };
+    editor = { id: idOf(place), latest };
     tell();
     return () => {
       editor = undefined;
@@ -87,7 +93,12 @@ export function forgetDraft(place: DraftPlace): void {
 /** Also closes its editor, but an answer that comes late takes the user from no other view. */
 export function endDraft(place: DraftPlace, saved?: string): void {
   forgetDraft(place);
-  if (isOpen(place)) editor?.close(saved);
+  editorAt(place)?.close(saved);
+}
+
+/** It may be another one than that in which the draft was saved. */
+export function editorAt(place: DraftPlace): OpenEditor | undefined {
+  return isOpen(place) ? editor?.latest.current : undefined;
 }
 
 export function isOpen(place: DraftPlace): boolean {

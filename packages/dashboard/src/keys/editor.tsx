@@ -11,6 +11,7 @@ import {
   type Draft,
   type DraftPlace,
   draftAt,
+  editorAt,
   endDraft,
   forgetDraft,
   keepDraft,
@@ -52,7 +53,7 @@ function inOtherForm({ form, text }: Draft): Pick<Draft, "form" | "text"> {
 function useDraft({ close, live, name }: EditorProps) {
   const { client, user } = useSession();
   const place = { user, isNew: live === undefined, name };
-  useOpenEditor(place, close);
+  useOpenEditor(place, { close, live });
   const [resumed] = useState(() => draftAt(place));
   const [untouched, setUntouched] = useState(() => resumed ?? draftOf(place, live?.value?.current));
   const draft = draftAt(place) ?? untouched;
@@ -75,7 +76,7 @@ function useDraft({ close, live, name }: EditorProps) {
         if (!isOwn) return change({ attempt: { kind: "conflict", stored } });
       }
       // Or the editor would give way to the old value.
-      await live?.refresh();
+      await (editorAt(place)?.live ?? live)?.refresh();
       endDraft(place, key);
     } catch (thrown) {
       const error = CaucusError.from(thrown);
