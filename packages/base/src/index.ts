@@ -1,3 +1,4 @@
+/** What two or more packages need, and what knows nothing of Raft, keys or nodes. */
 export { type Address, compareAddresses, formatAddress, parseAddress } from "./address.ts";
 export { apiJson } from "./api-json.ts";
 export { assert, assertNever, InvariantViolation } from "./assert.ts";
@@ -18,6 +19,7 @@ export { ConnectionRoom, type RoomCounts } from "./connection-room.ts";
 export { FLAGS_OF_LOCKS, isFlagOfLock } from "./consul-flags.ts";
 export { areEqualBytes } from "./equal-bytes.ts";
 export { ERROR_REASONS, type ErrorReason, isErrorReason } from "./error-reason.ts";
+export type { WorkOwner } from "./fair-queue.ts";
 export {
   isOfBolt,
   otherThanAuditLog,
@@ -79,6 +81,7 @@ export { partitionPoint } from "./partition-point.ts";
 export { peek } from "./peek.ts";
 export { isHost, placeIn, whyUnserved } from "./places.ts";
 export { holdsSecret, printable, terminalText, withoutSecrets } from "./printable.ts";
+export { processScheduler } from "./process-scheduler.ts";
 export { RECOVERY_ADVICE } from "./recovery-advice.ts";
 export {
   describeOldMember,
@@ -88,12 +91,12 @@ export {
   rankOfRelease,
 } from "./release.ts";
 export { createSeededRng, nextInteger, type Rng } from "./rng.ts";
+export { Scheduler, type WorkClass } from "./scheduler.ts";
 export { Semaphore } from "./semaphore.ts";
 export { shellWord } from "./shell-word.ts";
 export { SlabPool } from "./slab-pool.ts";
 export { finishSteps, type Steps, takeSteps } from "./steps.ts";
 export { compareTexts, END_TEXT, latin1, lowerBound } from "./text-order.ts";
 export { decodeLines, decodeText } from "./text-reader.ts";
-export { TickBudget } from "./tick-budget.ts";
 export { type Allowance, TokenBucket, TokenBuckets } from "./token-bucket.ts";
 export { parseU64 } from "./unsigned.ts";

@@ -9,6 +9,7 @@ import {
   OptionProblems,
   type Partially,
   pickDeclared,
+  processScheduler,
 } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import type { RunningRegistry } from "@caucus/registry";
@@ -142,7 +143,7 @@ function serveTcp(socket: Socket, respond: (query: Buffer) => Buffer | undefined
     }
     idle.refresh();
     const framed = Buffer.concat([Buffer.of(answer.length >> 8, answer.length & 0xff), answer]);
-    socket.pause().write(framed, () => setImmediate(next));
+    socket.pause().write(framed, () => processScheduler.later("frames", next));
   };
   socket.on("data", (chunk: Buffer) => {
     unread = Buffer.concat([unread, chunk]);

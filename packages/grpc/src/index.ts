@@ -1,7 +1,7 @@
 export type { Work } from "./core/session.ts";
 export type { CallStream, StreamListener } from "./core/stream.ts";
 export { GrpcConnection, type GrpcConnectionOptions } from "./driver/grpc-connection.ts";
-export { type Pacer, TurnPacer } from "./driver/turn-pacer.ts";
+export { type Pacer, pacerOf } from "./driver/pacer.ts";
 export { CallError, unaryCall } from "./driver/unary-call.ts";
 export { ERRORS, refusalOfConnection } from "./wire/frames.ts";
 export { encodeHeaders, type Headers } from "./wire/hpack.ts";

@@ -1,9 +1,11 @@
 /** The driver, on sockets in memory: turns and writes are counted, and time is virtual. */
+
 import assert from "node:assert/strict";
 import { Duplex } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { type CallStream, GrpcConnection, TurnPacer, type Work } from "../src/index.ts";
+import { Scheduler } from "@caucus/base";
+import { type CallStream, GrpcConnection, pacerOf, type Work } from "../src/index.ts";
 import * as H2 from "../src/wire/frames.ts";
 import { RESPONSE_HEAD, SUCCESS } from "../src/wire/metadata.ts";
 import { call, echo, headOf, outcomeOf, patterned, prefixed, withServer } from "./loopback.ts";
@@ -45,8 +47,12 @@ function virtualTime(t: TestContext) {
   };
 }
 
+/** It has a scheduler of its own, in which no earlier test has used up any time. */
+const newPacer = () =>
+  pacerOf("frames", new Scheduler({ monotonicMs: () => 0, defer: setImmediate }));
+
 /** Counts the bytes that have been processed. */
-function countingPacer(shared = new TurnPacer()) {
+function countingPacer(shared = newPacer()) {
   const pacer = {
     bytes: 0,
     allowance: () => shared.allowance(),
@@ -75,7 +81,7 @@ const FLOODS: [string, number, (id: number) => Buffer[]][] = [
 
 for (const [name, perTurn, make] of FLOODS) {
   test(`${name} are read ${perTurn} a turn, and another client is served meanwhile`, async () => {
-    const shared = new TurnPacer();
+    const shared = newPacer();
     const [noisy, honest, pacer] = [fakeSocket(), fakeSocket(), countingPacer(shared)];
     const accept = (stream: CallStream) =>
       stream.listen({ reserve: () => true, message() {}, ended() {}, closed() {} });
@@ -98,7 +104,7 @@ for (const [name, perTurn, make] of FLOODS) {
 }
 
 test("F5: 64 busy connections together cost about 1,024 calls a turn, and each has its turn", async () => {
-  const pacer = new TurnPacer();
+  const pacer = newPacer();
   const served = new Set<number>();
   const flood = Buffer.concat([HELLO, forStreams(256, (id) => [request(id)])]);
   let calls = 0;
@@ -208,7 +214,7 @@ test("F13: both ends give up a link that works one way only", async (t) => {
 
 test("F16: the answers to 100 calls of one turn are one write", async () => {
   const fake = fakeSocket();
-  new GrpcConnection(fake.socket, { accept: echo, pacer: new TurnPacer() });
+  new GrpcConnection(fake.socket, { accept: echo, pacer: newPacer() });
   await turns(2);
   fake.writes.length = 0;
   fake.socket.push(Buffer.concat([HELLO, forStreams(100, unary)]));

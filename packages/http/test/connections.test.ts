@@ -9,9 +9,9 @@ import {
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { test } from "node:test";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, Scheduler } from "@caucus/base";
 import { eventually, steadyTime } from "@caucus/base/testing";
-import { type KeyReading, TimeSlices } from "@caucus/node";
+import type { KeyReading } from "@caucus/node";
 import {
   createHttpServer,
   type GrpcConnections,
@@ -462,11 +462,11 @@ test("H52: a watch without room for its connection is told why, without an error
 });
 
 test("H94: a client that goes before its request is served leaves nothing open", async () => {
-  const slices = new TimeSlices({ monotonicMs: () => performance.now() }, setImmediate);
+  const slices = new Scheduler({ monotonicMs: () => performance.now(), defer: setImmediate });
   await withServer({ slices }, async ({ address, server, service }) => {
     const waiting: (() => void)[] = [];
     let watches = 0;
-    slices.start = (_owner, work) => void waiting.push(work);
+    slices.runFor = (_owner, of, work) => (of === "arriving" ? void waiting.push(work) : work());
     service.get = () => new Promise((resolve) => waiting.push(() => resolve(NOTHING)));
     service.watch = () => ({
       position: watches++,

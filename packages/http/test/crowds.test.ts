@@ -1,11 +1,12 @@
 /** H183: a crowd of lists or blocking queries is answered whole, however slow the node is. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { get, ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { after, before, type TestContext, test } from "node:test";
+import { Scheduler } from "@caucus/base";
 import { steadyTime } from "@caucus/base/testing";
-import { TimeSlices } from "@caucus/node";
 import { type RegistryNode, startRegistryNode } from "./registry-node.ts";
 
 let one: RegistryNode;
@@ -40,9 +41,9 @@ async function askAtOnce(count: number, path: string): Promise<void> {
 
 /** Makes each piece of long work use up its slice, and block the thread for `stepMs`. */
 function slowDown(t: TestContext, stepMs = 0): void {
-  const { runFor } = TimeSlices.prototype;
+  const { runFor } = Scheduler.prototype;
   const never = new Int32Array(new SharedArrayBuffer(4));
-  const slowly: typeof runFor = function (this: TimeSlices, owner, of, work) {
+  const slowly: typeof runFor = function (this: Scheduler, owner, of, work) {
     if (of !== "long") return runFor.call(this, owner, of, work);
     runFor.call(this, owner, of, () => {
       Atomics.wait(never, 0, 0, stepMs);
@@ -50,7 +51,7 @@ function slowDown(t: TestContext, stepMs = 0): void {
       work();
     });
   };
-  t.mock.method(TimeSlices.prototype, "runFor", slowly);
+  t.mock.method(Scheduler.prototype, "runFor", slowly);
 }
 
 test("N66: 1,000 lists that wait for seconds are all answered, and no put is charged with their wait", async (t) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TimeSlices } from "@caucus/node";
+import { Scheduler } from "@caucus/base";
 import { createHttpServer, type HttpServer } from "../src/index.ts";
 import type { HttpAddress } from "../src/options.ts";
 import { createFakeKvService } from "../testing/index.ts";
@@ -48,7 +48,7 @@ test("H38: a second port serves health checks and metrics, and nothing else", as
 
 test("H38: a health check there is answered at once, whoever waits on the main port", async () => {
   const turns: (() => void)[] = [];
-  const slices = new TimeSlices({ monotonicMs: () => 0 }, (turn) => turns.push(turn));
+  const slices = new Scheduler({ monotonicMs: () => 0, defer: (turn) => turns.push(turn) });
   const service = createFakeKvService();
   const server = await createHttpServer({ service, slices, healthAddress: HERE, closeGraceMs: 1 });
   const address = await server.listen(HERE.host, HERE.port);

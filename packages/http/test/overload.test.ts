@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { silentLogger } from "@caucus/base";
+import { Scheduler, silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { TimeSlices } from "@caucus/node";
 import { MemoryBudget, Reservation } from "@caucus/server";
 import { addErrorHook, limitResponses, PLAIN, sendThrown } from "@caucus/server/http";
 import { fastify } from "fastify";
@@ -63,7 +62,7 @@ test("H28: of a thousand requests at once two hundred begin in a turn of the eve
     return get(...call);
   };
   // Each turn takes one millisecond, however slow the machine is.
-  const slices = new TimeSlices({ monotonicMs: () => turn }, setImmediate);
+  const slices = new Scheduler({ monotonicMs: () => turn, defer: setImmediate });
   const server = await createHttpServer({ service, slices });
   const reads = Array.from({ length: 1_000 }, () => server.inject("/api/read/a"));
   const probe = server.inject("/livez").then(() => turn);
@@ -84,7 +83,7 @@ test("H28: of a thousand requests at once two hundred begin in a turn of the eve
 
 test("H28: who connects waits for a turn, so that others can connect meanwhile, and probes pass", async () => {
   const turns: (() => void)[] = [];
-  const slices = new TimeSlices({ monotonicMs: () => 0 }, (turn) => turns.push(turn));
+  const slices = new Scheduler({ monotonicMs: () => 0, defer: (turn) => turns.push(turn) });
   const service = createFakeKvService();
   const server = await createHttpServer({ service, slices });
   const address = await server.listen("127.0.0.1", 0);
@@ -109,7 +108,7 @@ test("H28: who connects waits for a turn, so that others can connect meanwhile, 
 
 test("H263: all who have sent their request get an answer, however many connect before their turn", async () => {
   const turns: (() => void)[] = [];
-  const slices = new TimeSlices({ monotonicMs: () => 0 }, (turn) => turns.push(turn));
+  const slices = new Scheduler({ monotonicMs: () => 0, defer: (turn) => turns.push(turn) });
   const server = await createHttpServer({ service: createFakeKvService(), slices });
   const address = await server.listen("127.0.0.1", 0);
   server.connections.setMax({ clients: 2, newcomers: 2, limit: "connections_max" });
@@ -132,7 +131,10 @@ test("H263: all who have sent their request get an answer, however many connect 
 test("H28: requests that broke off end in turns, because thousands can break off at once", async () => {
   const time = { nowMs: 0 };
   const turns: (() => void)[] = [];
-  const slices = new TimeSlices({ monotonicMs: () => time.nowMs }, (turn) => turns.push(turn));
+  const slices = new Scheduler({
+    monotonicMs: () => time.nowMs,
+    defer: (turn) => turns.push(turn),
+  });
   const server = await createHttpServer({ service: createFakeKvService(), slices });
   const address = await server.listen("127.0.0.1", 0);
   const head = "POST /api/write HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n";

@@ -225,5 +225,4 @@ export {
   type RowPage,
 } from "./runtime/page-format.ts";
 export { Readers, runInPlace } from "./runtime/readers.ts";
-export { TimeSlices, type WorkClass } from "./runtime/time-slices.ts";
 export { WatchHub } from "./watch/watch-hub.ts";

@@ -1,4 +1,4 @@
-import { RELEASE, silentLogger } from "@caucus/base";
+import { RELEASE, Scheduler, silentLogger } from "@caucus/base";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import type { Member } from "@caucus/raft";
 import { type Identity, type NodeCalls, PeerReleases } from "@caucus/rpc";
@@ -7,7 +7,6 @@ import { Deadlines } from "../src/runtime/deadlines.ts";
 import type { NodeContext } from "../src/runtime/node-context.ts";
 import { Readers } from "../src/runtime/readers.ts";
 import { StallMonitor } from "../src/runtime/stall-monitor.ts";
-import { TimeSlices } from "../src/runtime/time-slices.ts";
 import { FIVE_MEMBERS } from "./autopilot-states.ts";
 
 /**
@@ -15,7 +14,7 @@ import { FIVE_MEMBERS } from "./autopilot-states.ts";
  */
 export function testContext(given: Partial<NodeContext> = {}): NodeContext {
   const { clock = { monotonicMs: () => 0, wallMs: () => 0 } } = given;
-  const { slices = new TimeSlices(clock, setImmediate) } = given;
+  const { slices = new Scheduler({ ...clock, defer: setImmediate }) } = given;
   const { identity, stateStore } = openMemoryStorage({ label: 1 });
   return {
     self: FIVE_MEMBERS[0],

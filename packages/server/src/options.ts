@@ -1,12 +1,11 @@
-import { type Logger, silentLogger } from "@caucus/base";
-import {
-  type AccessControl,
-  type Backups,
-  type GossipService,
-  type MemberApi,
-  type NodeApi,
-  type NodeMetrics,
-  TimeSlices,
+import { type Logger, processScheduler, type Scheduler, silentLogger } from "@caucus/base";
+import type {
+  AccessControl,
+  Backups,
+  GossipService,
+  MemberApi,
+  NodeApi,
+  NodeMetrics,
 } from "@caucus/node";
 import type { RunningRegistry } from "@caucus/registry";
 import type { JwtVerifier, NodeSecurity } from "@caucus/security";
@@ -24,7 +23,7 @@ export interface ServerOptions {
    * The node's own time slices, so that its reads and all other work share each event-loop turn.
    * Default: separate ones.
    */
-  readonly slices?: TimeSlices;
+  readonly slices?: Scheduler;
   /** If absent, no port speaks TLS or asks for a credential. */
   readonly security?: NodeSecurity | undefined;
   /** That of the node. A member with `security` needs it. */
@@ -59,7 +58,7 @@ export function hasRaft(service: NodeApi): service is MemberApi {
 
 export function resolveServerConfig(options: ServerOptions): ServerConfig {
   return {
-    slices: new TimeSlices({ monotonicMs: () => performance.now() }, setImmediate),
+    slices: processScheduler,
     logger: silentLogger,
     isInsecure: false,
     ...options,

@@ -41,7 +41,7 @@ export class Server {
   readonly anybody: Caller | undefined;
   readonly hostNames: HostNames;
   readonly budgets: Budgets;
-  readonly longResponses: LongResponses = new LongResponses(MEMORY.cachedAnswers);
+  readonly longResponses: LongResponses;
   /** The open waits and streams. A signal would search its listeners for each that comes or goes. */
   readonly lasting: Set<RequestContext> = new Set();
   /** Lets health checks overtake. */
@@ -68,6 +68,7 @@ export class Server {
     this.anybody = security === undefined ? uncheckedCaller(service) : undefined;
     this.hostNames = new HostNames(options.hosts ?? []);
     this.budgets = createBudgets(bodyLimitBytes ?? REQUEST_BYTES_MAX, logger);
+    this.longResponses = new LongResponses(MEMORY.cachedAnswers, slices);
     this.lane = new ProbeLane(slices);
     this.auditor = audit && new Auditor(audit);
     this.refusals = new AccessRefusals(this.auditor);

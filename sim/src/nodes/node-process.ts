@@ -3,7 +3,7 @@
  * Everything that happens to the process enters here as an event. After the event, its promises
  * continue. Then the process settles: the checkers see what has changed, and its messages are sent.
  */
-import { assert, type LogFields, type Logger } from "@caucus/base";
+import { assert, type LogFields, type Logger, Scheduler } from "@caucus/base";
 import type { SocketAddress } from "@caucus/chitchat";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import type { Command, NodeOptions, WriteOptions, WriteResult } from "@caucus/node";
@@ -290,7 +290,7 @@ export class NodeProcess implements NodePeer, DirectoryOwner {
       clock: { monotonicMs, wallMs: () => clock.wallMs() },
       rng,
       newIdentity: () => rng.hexId(),
-      defer: (turn) => this.#loop.defer(turn),
+      scheduler: new Scheduler({ monotonicMs, defer: (turn) => this.#loop.defer(turn) }),
       repeat: (everyMs, run) => this.#loop.interval(everyMs, run),
       processorUse: options.handOverPauseMs ? () => this.machine.processorUse : undefined,
       openRpc: (rpcOptions) => {

@@ -1,6 +1,6 @@
 import type { ClientRequest } from "node:http";
 import type { Socket } from "node:net";
-import { GrpcConnection, TurnPacer } from "@caucus/grpc";
+import { GrpcConnection, pacerOf } from "@caucus/grpc";
 import type { NodeSecurity } from "@caucus/security";
 import { RELAY_MESSAGE_BYTES_MAX, RELAY_PATH, RELAY_PROTOCOL } from "./relay-messages.ts";
 import { BusyError, STEP_MS, whenConnected } from "./when-connected.ts";
@@ -157,7 +157,7 @@ export class RelayLink {
         this.#connection = new GrpcConnection(socket.setTimeout(0).setNoDelay(), {
           ...CONNECTION,
           keepAlive: this.#hasGossip ? CONNECTION.keepAlive : PINGS_WITHOUT_GOSSIP,
-          pacer: new TurnPacer(),
+          pacer: pacerOf("members"),
           closed: forget,
         });
         this.#drainIfDistrusted();

@@ -1,7 +1,6 @@
 /** The records of Consul's ACLs on a member, for one request or pass over them. */
 import { hash } from "node:crypto";
-import { setImmediate as nextTurn } from "node:timers/promises";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, processScheduler } from "@caucus/base";
 import {
   ACL_CHANGED,
   type AclRecord,
@@ -87,8 +86,10 @@ export class AclStore implements AclScene {
     const isOfType = ({ name }: AclRecord): boolean => name.startsWith(`${type}/`);
     yield BUILT_IN_ACLS.filter((each) => isOfType(each) && !this.#access.read("acl", each.name));
     const size = type === "token" || type === "rule" ? PAGE_OTHERS : PAGE_POLICIES;
-    for (let after: string | undefined = `${type}/`; after !== undefined; await nextTurn()) {
-      const page: readonly AclRecord[] = this.#access.list("acl", after, size).filter(isOfType);
+    for (let after: string | undefined = `${type}/`; after !== undefined;) {
+      const from: string = after;
+      const read = (): AclRecord[] => this.#access.list("acl", from, size).filter(isOfType);
+      const page: readonly AclRecord[] = await processScheduler.call("long", read);
       after = page[size - 1]?.name;
       yield page.filter((record) => this.#live(record));
     }

@@ -2,8 +2,7 @@
  * A record holds its rules as they were read when it was saved: by that version of Caucus, and for that
  * datacenter. These functions find the records that would be read otherwise now.
  */
-import { setImmediate as nextTurn } from "node:timers/promises";
-import { CaucusError, type Logger } from "@caucus/base";
+import { CaucusError, type Logger, processScheduler } from "@caucus/base";
 import { ACL_RULES, type AclRecord, type AclRule, BUILT_IN_ACLS } from "@caucus/kv";
 import type { RunningNode } from "@caucus/node";
 import { CONSUL_DEFAULTS } from "../options.ts";
@@ -107,8 +106,7 @@ async function* recordsOf(
     for (const record of page) {
       if (BUILT_IN_ACLS.includes(record)) continue;
       if (onlyScoped && !Buffer.from(record.document).includes('"Datacenter')) continue;
-      yield record;
-      await nextTurn();
+      yield await processScheduler.call("long", () => record);
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { TimeSlices } from "@caucus/node";
+import type { Scheduler } from "@caucus/base";
 import type { ResponseMemory } from "@caucus/server";
 import { invalid } from "@caucus/server/http";
 
@@ -11,7 +11,7 @@ const FIRST_STEP_MS = 4;
 export async function writePieces(
   texts: Iterable<string>,
   memory: ResponseMemory,
-  slices: TimeSlices,
+  slices: Scheduler,
 ): Promise<Uint8Array[]> {
   const parts = texts[Symbol.iterator]();
   const pieces: Uint8Array[] = [];

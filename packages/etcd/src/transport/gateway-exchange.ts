@@ -1,10 +1,10 @@
 /** One call through the JSON gateway: a POST whose body and answer are messages as JSON. */
+
 import { IncomingMessage, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { create, type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import type { Scheduler } from "@caucus/base";
 import { timeoutIn } from "@caucus/grpc";
-import type { TimeSlices } from "@caucus/node";
 import type { LongResponse, RequestContext } from "@caucus/server";
 import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
 import type { Method } from "../calls/method.ts";
@@ -37,7 +37,7 @@ export class GatewayExchange implements Exchange {
   readonly #reader: RequestReader;
   readonly #requestBytesMax: number;
   readonly #isStream: boolean;
-  readonly #slices: TimeSlices;
+  readonly #slices: Scheduler;
   /** Writes that wait because the first of them is still being turned into JSON. True: it is done. */
   readonly #backlog: (() => boolean)[] = [];
   #context: RequestContext | undefined;
@@ -142,7 +142,7 @@ export class GatewayExchange implements Exchange {
     if (this.#isOpen) await this.#write(schema, answer.parts(wholeFields));
   }
 
-  /** Writes the parts of one message no faster than the client reads them, each in a tick of its own. */
+  /** Writes the parts of one message no faster than the client reads them. */
   async #write(
     schema: DescMessage,
     parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
@@ -154,13 +154,13 @@ export class GatewayExchange implements Exchange {
     this.#isWithinAnswer = true;
     response.writeHead(200, JSON_TYPE);
     for await (const fields of parts) {
+      const text = await this.#slices.callFor(this.#context, "long", () => json.add(fields));
       if (response.destroyed) return;
       await new Promise<void>((resolve) => {
         goOn = resolve;
-        response.write(Buffer.from(json.add(fields)), () => resolve());
+        response.write(Buffer.from(text), () => resolve());
       });
       taken?.(fields.length);
-      await nextTurn();
     }
     this.#isWithinAnswer = false;
     if (!response.destroyed) response.write(Buffer.from(json.end()));

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { TimeSlices } from "@caucus/node";
+import type { Scheduler } from "@caucus/base";
 import { type RequestContext, type Reservation, withoutReading } from "@caucus/server";
 import { SMALL_BYTES } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
@@ -14,7 +14,7 @@ const AT_ONCE_BYTES_MAX: number = 128 * 1_024;
 
 /** What the calls of one transport share. */
 export interface RequestLimits {
-  readonly slices: TimeSlices;
+  readonly slices: Scheduler;
   readonly requestBytesMax: number;
   readonly patienceMs: number;
   waiting: number;

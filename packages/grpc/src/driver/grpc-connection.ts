@@ -1,14 +1,16 @@
 /** Puts a session on a socket: reads in turns, writes once for each turn, pings, and closes. */
+
 import type { Duplex } from "node:stream";
+import { processScheduler } from "@caucus/base";
 import { KeepAlive, type KeepAliveOptions } from "../core/keep-alive.ts";
 import { Session, type SessionOptions } from "../core/session.ts";
 import type { CallStream } from "../core/stream.ts";
-import { type Pacer, TurnPacer } from "./turn-pacer.ts";
+import { type Pacer, pacerOf } from "./pacer.ts";
 
 export interface GrpcConnectionOptions extends SessionOptions {
   /** Default: no pings. */
   readonly keepAlive?: KeepAliveOptions | undefined;
-  /** Default: one that all connections without a pacer share. */
+  /** Default: that of the class `frames`. */
   readonly pacer?: Pacer | undefined;
   /** A peer that needs longer than this to take one write is cut off. Default 60,000. */
   readonly stallMs?: number | undefined;
@@ -25,17 +27,6 @@ const WRITE_BYTES: number = 256 * 1_024;
 const STALL_MS = 60_000;
 /** After its last frame, a connection is kept for this long: closing it at once could lose that frame. */
 const LINGER_MS = 1_000;
-
-const SHARED_PACER: Pacer = new TurnPacer();
-
-/** The connections with something to write or to tell at the end of this turn. */
-let unflushed: (() => void)[] = [];
-
-function flushAll(): void {
-  const flushes = unflushed;
-  unflushed = [];
-  for (const flush of flushes) flush();
-}
 
 export class GrpcConnection {
   readonly #socket: Duplex;
@@ -60,7 +51,7 @@ export class GrpcConnection {
   constructor(socket: Duplex, options: GrpcConnectionOptions) {
     this.#socket = socket;
     this.#options = options;
-    this.#pacer = options.pacer ?? SHARED_PACER;
+    this.#pacer = options.pacer ?? pacerOf("frames");
     this.#session = new Session(options, () => this.#wake());
     this.#keepAlive = options.keepAlive && new KeepAlive(options.keepAlive, performance.now());
     // Otherwise the peer's end would close the socket while its last frames still wait for their turn.
@@ -160,7 +151,7 @@ export class GrpcConnection {
   #wake(): void {
     if (this.#isAwake) return;
     this.#isAwake = true;
-    if (unflushed.push(() => this.#flush()) === 1) setImmediate(flushAll);
+    processScheduler.at("flush", () => this.#flush());
   }
 
   #flush(): void {

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { TimeSlices } from "@caucus/node";
+import { Scheduler } from "@caucus/base";
 import { limitPipelining } from "./pipelining.ts";
 
 const FULL = new Uint8Array(64 * 1024);
@@ -22,7 +22,7 @@ test("H34: however much many clients send at once, each turn takes a little of i
     });
     request.on("end", () => response.end());
   });
-  const slices = new TimeSlices({ monotonicMs: () => 0 }, setImmediate);
+  const slices = new Scheduler({ monotonicMs: () => 0, defer: setImmediate });
   limitPipelining(server, slices, () => 1);
   server.listen(0, "127.0.0.1");
   await once(server, "listening");

@@ -1,6 +1,6 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
-import type { TimeSlices } from "@caucus/node";
+import type { Scheduler } from "@caucus/base";
 import { parseInTurns } from "@caucus/server";
 
 const HEAD_END: Buffer = Buffer.from("\r\n\r\n");
@@ -20,7 +20,7 @@ const PIECE_BYTES_MIN = 256;
  */
 export function limitPipelining(
   server: Server,
-  slices: Pick<TimeSlices, "owe" | "run">,
+  slices: Pick<Scheduler, "owe" | "run">,
   openRequests: (socket: Socket) => number,
 ): void {
   server.on("connection", (socket: Socket) => {

@@ -10,7 +10,7 @@ import {
   RELAY_PROTOCOL,
 } from "@caucus/agent";
 import { MEMORY } from "@caucus/base";
-import { type CallStream, ERRORS, GrpcConnection, TurnPacer } from "@caucus/grpc";
+import { type CallStream, ERRORS, GrpcConnection, pacerOf } from "@caucus/grpc";
 import { drainOf } from "@caucus/server";
 import { problemOf, sendProblem } from "@caucus/server/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -28,7 +28,6 @@ const SWITCH = `HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgra
 export class RelayServer {
   readonly #parts: RelayParts;
   readonly #requests: RelayedRequests;
-  readonly #pacer = new TurnPacer();
   readonly #open = new Set<GrpcConnection>();
   /** The size of each call that has not shown a valid credential, oldest first. */
   readonly #unproved = new Map<CallStream, number>();
@@ -55,7 +54,7 @@ export class RelayServer {
     reply.hijack().raw.detachSocket(socket);
     socket.setTimeout(0).write(SWITCH);
     const connection: GrpcConnection = new GrpcConnection(socket, {
-      pacer: this.#pacer,
+      pacer: pacerOf("relays"),
       keepAlive: KEEP_ALIVE,
       // The limits on calls are for all relays together.
       streamsMax: Number.POSITIVE_INFINITY,

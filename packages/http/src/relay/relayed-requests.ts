@@ -68,6 +68,8 @@ export class RelayedRequests {
   readonly #slots: readonly [ofClients: Slots, ofAgents: Slots];
   readonly #backlog = new CallPlaces(openCallsMax(2 * CALLS_MAX));
   #count = 0;
+  /** Those whose agent has left count too. If they are more than all slots, further ones meet the backlog's limit. */
+  #arrivingWaits = 0;
 
   /** Serves the routes that are registered in `app` later. `admitted` is told of each call that gets a place. */
   constructor(app: FastifyInstance, parts: RelayParts, admitted: (stream: CallStream) => void) {
@@ -152,10 +154,12 @@ export class RelayedRequests {
     });
     const begin = (): void => server.admission.admit(this.#applicantOf(stream, route, reply));
     // When a member fails, all of its waits arrive at the others at once.
-    if (context.isWaiting) {
-      const { crowd } = server.waits;
-      context.onClose(() => crowd.withdraw(begin));
-      crowd.run(begin);
+    if (context.isWaiting && this.#arrivingWaits < 2 * WAITS_MAX) {
+      this.#arrivingWaits++;
+      config.slices.run("waking", () => {
+        this.#arrivingWaits--;
+        begin();
+      });
     } else begin();
     return raw;
   }

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, Scheduler } from "@caucus/base";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import type { AdminRequest } from "@caucus/rpc";
 import type { Route } from "../replica/leader-routing.ts";
 import { AppliedWaits } from "../requests/applied-waits.ts";
 import { Deadlines } from "../runtime/deadlines.ts";
 import { StallMonitor } from "../runtime/stall-monitor.ts";
-import { TimeSlices } from "../runtime/time-slices.ts";
 import type { ActiveMember } from "./active-member.ts";
 import { Administration } from "./administration.ts";
 
@@ -44,7 +43,7 @@ function harness(route: Route) {
     deadlines,
     clock,
     stalls: new StallMonitor(clock),
-    slices: new TimeSlices(clock, setImmediate),
+    slices: new Scheduler({ ...clock, defer: setImmediate }),
     require: () => {
       if (serving.ends) throw new CaucusError("unavailable", "stops", { outcome: "not_applied" });
       return active as unknown as ActiveMember;

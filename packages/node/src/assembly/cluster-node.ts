@@ -4,7 +4,7 @@
  */
 
 import type { Duplex } from "node:stream";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, type Scheduler } from "@caucus/base";
 import type { ClusterId } from "@caucus/raft";
 import type { AdminReply, AdminRequest, JoinReply, JoinRequest } from "@caucus/rpc";
 import type { OpenedStorage } from "@caucus/storage";
@@ -19,7 +19,6 @@ import { ListViews } from "../replica/list-views.ts";
 import { LateCall } from "../runtime/late-call.ts";
 import type { NodeConnections } from "../runtime/node-rpc.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
 import { markIfEmpty } from "../upkeep/first-catch-up.ts";
 import { type ConnectedNode, connectNode } from "./connected-node.ts";
 import { keepSecurityFloor } from "./lifecycle.ts";
@@ -41,7 +40,7 @@ export class ClusterNode implements RunningNode {
   readonly access: AccessControl;
   readonly backups: NodeBackups;
   readonly metrics: NodeMeter;
-  readonly slices: TimeSlices;
+  readonly slices: Scheduler;
   readonly registry: NodeRegistryHost;
   readonly #node: ConnectedNode;
   readonly #raftRunner: RaftRunner;

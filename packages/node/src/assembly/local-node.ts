@@ -13,7 +13,6 @@ import { Readers } from "../runtime/readers.ts";
 import { Rests } from "../runtime/rests.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { StallMonitor } from "../runtime/stall-monitor.ts";
-import { TimeSlices } from "../runtime/time-slices.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import type { NodeConfig } from "./node-options.ts";
 
@@ -42,7 +41,7 @@ export function openLocalNode(
   const { identity, stateStore: state } = storage;
   const { label, memberKey: key, receipts, startCounter } = identity.current;
   const { apiAddress, dataDirectory, logger, rpcAddress, stateLevel } = config;
-  const { clock } = runtime;
+  const { clock, scheduler: slices } = runtime;
   const self = { key, label, rpcAddress, apiAddress };
   const alarm = new Alarm(runtime);
   const deadlines = new Deadlines(clock.monotonicMs(), alarm.tickBy);
@@ -50,7 +49,6 @@ export function openLocalNode(
   const { signal, sleep } = lifecycle;
   const context = { self, clock, logger, identity, state, stateLevel, deadlines, signal, sleep };
   const rests = new Rests(context);
-  const slices = new TimeSlices(clock, (turn) => runtime.defer(turn));
   if (storage.readers !== undefined)
     storage.readers.onFailure = (cause) => logger.error("a reader thread has failed", { cause });
   const isEnding = (): boolean => lifecycle.whyEnding() !== undefined;

@@ -21,7 +21,7 @@ export function createNodeWatches(node: LocalNode): WatchHub {
     watchesMax: config.watchesMax,
     nowMs: () => clock.monotonicMs(),
     // The node calls the hub while it applies entries, and that must not take longer.
-    turn: (work) => runtime.defer(() => slices.run("events", work)),
+    turn: (work) => slices.later("events", work),
     after(delayMs, run) {
       const stop = runtime.repeat(delayMs, () => {
         stop();

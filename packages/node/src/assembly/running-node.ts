@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import type { CaucusError } from "@caucus/base";
+import type { CaucusError, Scheduler } from "@caucus/base";
 import type { GossipService } from "../api/gossip-service.ts";
 import type { MemberApi } from "../api/member-api.ts";
 import type { NodeMetrics } from "../api/node-metrics.ts";
@@ -8,7 +8,6 @@ import type { AccessControl } from "../auth/access-control.ts";
 import type { Backups } from "../backup/node-backups.ts";
 import type { Formation } from "../membership/bootstrap/bootstrap.ts";
 import type { NodeConnections } from "../runtime/node-rpc.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
 
 /** Why a node has ended or can't go on. The process should then call `stop` and exit. */
 export type NodeEnd =
@@ -35,7 +34,7 @@ export interface RunningNode {
    * Time slices for client work. The edges must do all their work for clients within them, as
    * {@link service} does with its reads.
    */
-  readonly slices: TimeSlices;
+  readonly slices: Scheduler;
   /** Undefined when the node does not gossip. */
   readonly gossip: GossipService | undefined;
   /** How the node is getting into a cluster on its first start; meaningless on later starts. */

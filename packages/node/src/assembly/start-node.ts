@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { CaucusError, noteLag } from "@caucus/base";
+import { CaucusError, noteLag, processScheduler } from "@caucus/base";
 import { describeUnknownLevel, readStateLevel } from "@caucus/kv";
 import { type OpenedStorage, openMemoryStorage, openStorage } from "@caucus/storage";
 import { GrpcNodeRpc } from "../runtime/node-rpc.ts";
@@ -57,7 +57,7 @@ export const SYSTEM_RUNTIME: Runtime = {
   clock: { monotonicMs: () => performance.now(), wallMs: () => Date.now() },
   rng: { next: () => Math.random() },
   newIdentity: () => randomBytes(16).toString("hex"),
-  defer: (turn) => void setImmediate(turn),
+  scheduler: processScheduler,
   repeat(everyMs, run) {
     let dueMs = performance.now() + everyMs;
     const timer = setInterval(() => {

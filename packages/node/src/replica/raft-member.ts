@@ -38,7 +38,7 @@ export interface RaftMemberParts
   readonly raftConfig: RaftConfig;
   readonly driverConfig: RaftDriverConfig;
   readonly transport: NodeTransport;
-  readonly runtime: Pick<Runtime, "clock" | "defer" | "repeat" | "rng">;
+  readonly runtime: Pick<Runtime, "clock" | "repeat" | "rng" | "scheduler">;
   readonly alarm: Pick<Alarm, "tickBy">;
   readonly changed: () => void;
   readonly applied: (index: LogIndex) => void;
@@ -67,7 +67,7 @@ export class RaftMember {
   /** @throws DecodeError when the stored state can't be read */
   constructor(parts: RaftMemberParts) {
     const { applied, changed, cluster, committed, logState, logStore, poisoned, self } = parts;
-    const { clock, defer, repeat, rng } = parts.runtime;
+    const { clock, repeat, rng, scheduler } = parts.runtime;
     this.cluster = cluster;
     this.electionTimeoutMs = parts.raftConfig.electionTimeoutMs;
     this.#self = self;
@@ -95,7 +95,7 @@ export class RaftMember {
       }),
       transport: parts.transport,
       rng,
-      schedule: defer,
+      schedule: (turn) => scheduler.at("log", turn),
       scheduleAfter(delayMs, turn) {
         const cancel = repeat(delayMs, () => {
           cancel();

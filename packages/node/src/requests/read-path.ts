@@ -1,6 +1,6 @@
 /** The course of every read: permission, validation, memory, barrier, turn, deletion, query, and the permission again. */
 
-import { CaucusError } from "@caucus/base";
+import { CaucusError, type WorkClass } from "@caucus/base";
 import {
   type Deferral,
   DeletionInTheWay,
@@ -12,7 +12,6 @@ import { contextOf, type RequestContext } from "../api/request-context.ts";
 import type { ReadOptions } from "../api/request-options.ts";
 import { GUARD, GUARD_BEFORE, type Guard } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
-import type { WorkClass } from "../runtime/time-slices.ts";
 import { type Authorizer, checkAnewBy } from "./authorizer.ts";
 import { type DeletionWaits, waitedTooLong } from "./deletion-waits.ts";
 import type { ReadBarrier } from "./read-barrier.ts";

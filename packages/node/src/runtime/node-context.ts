@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "@caucus/base";
+import type { Clock, Logger, Scheduler } from "@caucus/base";
 import type { Placement, StateStore } from "@caucus/kv";
 import type { Member } from "@caucus/raft";
 import type { NodeCalls, PeerReleases } from "@caucus/rpc";
@@ -6,7 +6,6 @@ import type { IdentityStore } from "@caucus/storage";
 import type { Deadlines } from "./deadlines.ts";
 import type { Readers } from "./readers.ts";
 import type { StallMonitor } from "./stall-monitor.ts";
-import type { TimeSlices } from "./time-slices.ts";
 
 /** What nearly every part of a node needs. Each node creates one and shares it among its parts. */
 export interface NodeContext {
@@ -26,7 +25,7 @@ export interface NodeContext {
   /** Undefined if the node names no zone, and is no standby. */
   readonly placement?: Placement | undefined;
   readonly stalls: StallMonitor;
-  readonly slices: TimeSlices;
+  readonly slices: Scheduler;
   readonly readers: Readers;
   /**
    * Aborted once the node no longer serves anything, because it is stopping, its storage has failed

@@ -1,5 +1,5 @@
 /** N220: runs the steps of a long read on a reader thread, or else in turns of the event loop. */
-import { CaucusError } from "@caucus/base";
+import { CaucusError, type Scheduler } from "@caucus/base";
 import {
   completeRevision,
   deletionIn,
@@ -8,7 +8,6 @@ import {
   type StateReader,
 } from "@caucus/kv";
 import type { Loadable, ReaderJob, ReaderThreads } from "@caucus/storage";
-import type { TimeSlices } from "./time-slices.ts";
 
 /**
  * A read in steps, between which the state may change. Its input and results are copied between threads,
@@ -40,12 +39,12 @@ const KEYS_IN_PLACE = 10_000;
 export class Readers {
   /** Undefined for storage in memory. */
   readonly threads: ReaderThreads | undefined;
-  readonly #slices: Pick<TimeSlices, "call">;
+  readonly #slices: Pick<Scheduler, "call">;
   /** The database is known to have all of this revision. */
   #storedRevision = 0;
   #keysInPlace = 0;
 
-  constructor(slices: Pick<TimeSlices, "call">, threads?: ReaderThreads) {
+  constructor(slices: Pick<Scheduler, "call">, threads?: ReaderThreads) {
     this.#slices = slices;
     this.threads = threads;
   }

@@ -1,4 +1,4 @@
-import type { Clock, Rng } from "@caucus/base";
+import type { Clock, Rng, Scheduler } from "@caucus/base";
 import type { ChitchatOptions } from "@caucus/chitchat";
 import type { NodeRpc, NodeRpcOptions } from "./node-rpc.ts";
 
@@ -11,8 +11,8 @@ export interface Runtime {
   readonly rng: Rng;
   /** 128 random bits as 32 hex digits: the id of a new cluster. */
   newIdentity(): string;
-  /** Calls `turn` once, in a later turn of the event loop. */
-  defer(turn: () => void): void;
+  /** Shares the event loop between Raft and the work for clients. */
+  readonly scheduler: Scheduler;
   /** Calls `run` every `everyMs` until the returned function is called. */
   repeat(everyMs: number, run: () => void): () => void;
   /**

@@ -243,7 +243,7 @@ export class StandaloneMember<State, Result> {
       stateMachine: this.#machine,
       transport,
       rng: runtime.rng,
-      schedule: runtime.defer,
+      schedule: (turn) => runtime.scheduler.at("log", turn),
       tickBy: alarm.tickBy,
       nowMs: () => clock.monotonicMs(),
       logger,

@@ -1,6 +1,5 @@
 import { readdirSync } from "node:fs";
 
-/** The folder with the scenarios, relative to the compiled file. */
 export const SCENARIOS: URL = new URL("../../scenarios/", import.meta.url);
 
 /** Leaves out hidden files, such as Finder's `.DS_Store`. */

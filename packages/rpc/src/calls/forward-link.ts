@@ -3,6 +3,7 @@
  * each with its remaining time. A write that was never sent is certainly in no log. A write that
  * was sent but not answered is `unknown`.
  */
+import { processScheduler } from "@caucus/base";
 import type { ClientCall } from "../grpc/client-call.ts";
 import { limitConnecting, probe } from "../grpc/connect-limit.ts";
 import { Connection } from "../grpc/connection.ts";
@@ -88,7 +89,7 @@ export class ForwardLink {
     if (this.#isFlushQueued) return;
     this.#isFlushQueued = true;
     // One frame for all requests of this turn. A microtask would run after each client's socket.
-    setImmediate(() => {
+    processScheduler.at("log", () => {
       this.#isFlushQueued = false;
       if (this.#unsent.length === 0) return;
       if (this.#attempt === undefined) this.#connect();

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { CaucusError } from "@caucus/base";
-import { GrpcConnection, requestHead } from "@caucus/grpc";
+import { GrpcConnection, pacerOf, requestHead } from "@caucus/grpc";
 import type { MethodDefinition } from "../messages/method-definition.ts";
 import { ClientCall, type ReplyListener } from "./client-call.ts";
 import { type Callee, type DialContext, type Dialling, dial } from "./dial.ts";
@@ -130,6 +130,7 @@ export class Connection {
     this.#grpc = new GrpcConnection(socket, {
       ...connectionOptions(config),
       firstStreamId,
+      pacer: pacerOf("members"),
       greeted: () => {
         if (this.#failure !== undefined) return;
         this.#hasConnected = true;

@@ -8,7 +8,7 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type Allowance, type Logger, TokenBucket } from "@caucus/base";
-import { type Pacer, TurnPacer, type Work } from "@caucus/grpc";
+import { type Pacer, pacerOf, type Work } from "@caucus/grpc";
 import { identityOf } from "@caucus/security";
 import type { MessageMemory } from "../grpc/server-call.ts";
 import { ArrivalBudget, type Sender } from "./arrival-budget.ts";
@@ -36,7 +36,7 @@ type Connection = Duplex & Partial<Pick<Socket, "remoteAddress">>;
 /** What all connections of a server share. */
 export class ConnectionPacer {
   readonly calls: TokenBucket = new TokenBucket(SHARED_CALLS, now);
-  readonly turn: Pacer = new TurnPacer();
+  readonly turn: Pacer = pacerOf("members");
   readonly arrivals: ArrivalBudget = new ArrivalBudget(now);
   /** The incomplete bytes that a connection may always have if it is a member's; otherwise undefined. */
   readonly memberBytesOf: (connection: Duplex) => number | undefined;

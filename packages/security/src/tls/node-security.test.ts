@@ -9,7 +9,7 @@ import { type Issued, issueInChain as issue } from "../../testing/certificate-ch
 import { certificateFor } from "../../testing/test-certificates.ts";
 import { authorityBundle, CLUSTER_SERVER_NAME, DAY_MS, rootCredentials } from "../certificates/authority.ts";
 import { createSecret } from "../secrets/secret.ts";
-import { HANDSHAKES_PER_TURN } from "./handshake-turns.ts";
+import { READING_MAX } from "./handshake-queue.ts";
 import { NodeSecurity, type NodeSecurityOptions } from "./node-security.ts";
 import { HANDSHAKE_MS, HANDSHAKES_MAX, identityOf } from "./tls-acceptor.ts";
 import { PEER_SERVER_NAME } from "./tls-contexts.ts";
@@ -183,7 +183,7 @@ test("H123: hellos that are completed at the same moment are answered a few in e
   const hello = await new Promise<Buffer>((write) =>
     connect({ socket: new Duplex({ read() {}, write }) }),
   );
-  const sockets = Array.from({ length: 6 * HANDSHAKES_PER_TURN }, () =>
+  const sockets = Array.from({ length: 6 * READING_MAX }, () =>
     connectTcp(port, host).on("error", () => {}),
   );
   await Promise.all(
@@ -195,7 +195,7 @@ test("H123: hellos that are completed at the same moment are answered a few in e
     await new Promise(setImmediate);
     const before = answered;
     answered = sockets.filter(({ bytesRead, closed }) => bytesRead > 0 || closed).length;
-    assert.ok(answered - before <= 2 * HANDSHAKES_PER_TURN, `${answered - before} in one turn`);
+    assert.ok(answered - before <= 2 * READING_MAX, `${answered - before} in one turn`);
   }
 });
 

@@ -238,6 +238,11 @@ export class NodeSecurity {
     this.#acceptor.accept(socket, secured, options);
   }
 
+  /** Call when the connection on top of `socket` has passed the limits of its port. */
+  admitted(socket: Duplex): void {
+    this.#acceptor.admitted(socket);
+  }
+
   /** Whether a connection without TLS may be served. If not, the caller must close it. */
   admitPlain(socket: Duplex & { readonly remoteAddress?: string | undefined }): boolean {
     // H133: such a client still needs a credential.

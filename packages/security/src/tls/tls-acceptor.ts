@@ -9,7 +9,7 @@ import { ConnectionRoom } from "@caucus/base";
 import { CLUSTER_SERVER_NAME } from "../certificates/authority.ts";
 import { pemBlocks } from "../certificates/own-certificates.ts";
 import { ClientRules } from "./client-rules.ts";
-import { HandshakeTurns } from "./handshake-turns.ts";
+import { HandshakeQueue } from "./handshake-queue.ts";
 import type { SecurityMaterial } from "./security-material.ts";
 import { PEER_SERVER_NAME, type TlsContexts } from "./tls-contexts.ts";
 import { identify, NOBODY, type TlsIdentity } from "./tls-identity.ts";
@@ -47,6 +47,10 @@ export interface HandshakeOptions {
   readonly prefersHttp2?: boolean;
   /** Default 5,000. */
   readonly timeoutMs?: number;
+  /** H265: it waits while memory is short, until others are `admitted`. Default false. */
+  readonly isOfClient?: boolean;
+  /** Called when it has its first turn. */
+  readonly begins?: () => void;
 }
 
 /** Node offers no public way from a TLS socket to the one below it. */
@@ -55,7 +59,7 @@ type Accepted = TLSSocket & { readonly _parent: Duplex };
 export class TlsAcceptor {
   readonly failures: Record<HandshakeFailure, number> = { timeout: 0, protocol: 0, closed: 0 };
   readonly #room = new ConnectionRoom<Duplex>({ max: HANDSHAKES_MAX, quietMs: 0, nowMs: () => 0 });
-  readonly #turns = new HandshakeTurns();
+  readonly #queue = new HandshakeQueue();
   readonly #handshakes = new WeakMap<Duplex, (outcome: TLSSocket | HandshakeFailure) => void>();
   /** The open connections that have an identity, each with what it was verified against. */
   readonly #verified = new Map<TLSSocket, SecurityMaterial>();
@@ -101,7 +105,7 @@ export class TlsAcceptor {
       if (!this.#handshakes.delete(socket)) return;
       clearTimeout(timer);
       this.#room.leave(socket);
-      this.#turns.leave(socket);
+      this.#queue.leave(socket);
       if (typeof outcome === "string") {
         this.failures[outcome]++;
         socket.destroy();
@@ -115,11 +119,17 @@ export class TlsAcceptor {
     socket.on("error", () => {}).once("close", () => end("closed"));
     this.#handshakes.set(socket, end);
     // Until its first turn, it waits for this node. So it replaces no other one, and its time does not run.
-    this.#turns.enter(socket, () => {
+    this.#queue.enter(socket, options.isOfClient === true, () => {
+      options.begins?.();
       timer = setTimeout(() => end("timeout"), options.timeoutMs ?? HANDSHAKE_MS);
       this.#room.enter(socket);
       this.#serverFor(options).emit("connection", socket);
     });
+  }
+
+  /** Call when the connection on top of `socket` has passed the limits of its port. */
+  admitted(socket: Duplex): void {
+    this.#queue.admitted(socket);
   }
 
   #serverFor({ prefersHttp2 }: HandshakeOptions): Server {

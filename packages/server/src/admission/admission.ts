@@ -82,7 +82,7 @@ export class Admission {
     else if (backlog?.hasRoom(context) === false) {
       const limit = `${backlog.max} calls may wait for their turn, and one address seven eighths of them`;
       refuse(applicant, this.#overloaded(limit));
-    } else config.slices.start(context, begin);
+    } else config.slices.runFor(context, "arriving", begin);
     if (context.stage !== "new") return;
     context.stage = "queued";
     backlog?.add(context);

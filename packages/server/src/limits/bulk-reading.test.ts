@@ -3,15 +3,15 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { Scheduler } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { TimeSlices } from "@caucus/node";
 import { bufferOneChunk, gateOf, withoutReading } from "./bulk-reading.ts";
 
 const FULL = new Uint8Array(64 * 1024);
 
 test("H34: a turn parses five full chunks, the others follow in their order, and small ones don't wait", () => {
   const turns: (() => void)[] = [];
-  const slices = new TimeSlices({ monotonicMs: () => 0 }, (run) => turns.push(run));
+  const slices = new Scheduler({ monotonicMs: () => 0, defer: (run) => turns.push(run) });
   const turn = (): void => {
     for (const run of turns.splice(0)) run();
   };

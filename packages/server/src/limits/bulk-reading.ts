@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { TimeSlices } from "@caucus/node";
+import type { Scheduler } from "@caucus/base";
 
 /** Smaller chunks are parsed at once: nearly all requests without a large body are smaller. */
 const LARGE_CHUNK_BYTES = 4 * 1024;
@@ -15,7 +15,7 @@ const PAUSED_BYTES_MAX = 16 * 1024;
  */
 export function parseInTurns(
   socket: Socket,
-  slices: Pick<TimeSlices, "owe" | "run">,
+  slices: Pick<Scheduler, "owe" | "run">,
   isHeld?: () => boolean,
   endOfPiece?: (bytes: Buffer) => number,
 ): void {
@@ -46,7 +46,7 @@ export function parseInTurns(
  */
 export function gateOf(
   socket: Pick<Socket, "resume">,
-  slices: Pick<TimeSlices, "owe" | "run">,
+  slices: Pick<Scheduler, "owe" | "run">,
 ): (chunk: Uint8Array) => boolean {
   let isWaiting = false;
   let isCalled = false;

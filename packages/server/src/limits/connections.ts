@@ -152,10 +152,6 @@ export class Connections {
     ];
   }
 
-  get waitingMax(): number {
-    return Math.max(1, this.#furtherMax);
-  }
-
   get #furtherMax(): number {
     return Math.min(this.#waitingMax, guarded(1) === 0 ? WAITING_MAX / 4 : WAITING_MAX);
   }
@@ -180,6 +176,11 @@ export class Connections {
   awaitsTurn(socket: Socket): void {
     this.#waiting.add(socket);
     this.#newcomers.begin(socket);
+  }
+
+  /** H265: like `awaitsTurn`, for a wait that can be long. Those beyond the limit wait too, but give way to later ones. */
+  awaitsHandshake(socket: Socket): void {
+    if (this.#waiting.size < Math.max(1, this.#furtherMax)) this.awaitsTurn(socket);
   }
 
   hasTurn(socket: Socket): void {

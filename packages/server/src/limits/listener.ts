@@ -6,14 +6,13 @@
 import { once } from "node:events";
 import type { AddressInfo, Socket, Server as TcpServer } from "node:net";
 import { TLSSocket } from "node:tls";
-import { type Address, formatAddress, listenError } from "@caucus/base";
+import { type Address, formatAddress, listenError, type Scheduler } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
-import type { AccessControl, TimeSlices } from "@caucus/node";
+import type { AccessControl } from "@caucus/node";
 import { beginsTls, CLUSTER_SERVER_NAME, identityOf, type NodeSecurity } from "@caucus/security";
 import { bufferOneChunk } from "./bulk-reading.ts";
 import { CertificateDrain } from "./certificate-drain.ts";
 import type { Connections } from "./connections.ts";
-import { HandshakeGate } from "./handshake-gate.ts";
 import type { ProbeLane } from "./probe-lane.ts";
 import { sniff } from "./sniff.ts";
 
@@ -50,7 +49,7 @@ export interface PortProtocols {
 export interface ListenerParts {
   readonly connections: Connections;
   readonly lane: ProbeLane;
-  readonly slices: Pick<TimeSlices, "connectionCame">;
+  readonly slices: Pick<Scheduler, "connectionCame">;
   readonly security: NodeSecurity | undefined;
   /** Certificates expire by the cluster's date. An agent has only its own clock. */
   readonly access?: Pick<AccessControl, "dateMs"> | undefined;
@@ -61,7 +60,6 @@ export interface ListenerParts {
 
 export class Listener {
   readonly #parts: ListenerParts;
-  readonly #gate = new HandshakeGate();
   readonly #protocols: PortProtocols;
   #securedCount = 0;
 
@@ -105,28 +103,26 @@ export class Listener {
             connections.handedOver(socket);
             this.#receive(secured, undefined, socket);
           };
-          security.accept(socket, goOn, this.#parts.handshake);
+          // Nodes name the cluster in their first message, and never wait for memory.
+          const isOfClient = !firstBytes.includes(CLUSTER_SERVER_NAME);
+          const begins = (): void => connections.hasTurn(socket);
+          connections.awaitsHandshake(socket);
+          security.accept(socket, goOn, { ...this.#parts.handshake, isOfClient, begins });
         } else if (isHttp2 && protocols.http2 !== undefined) {
           connections.handedOver(socket);
-          this.#gate.leave(below);
+          this.#parts.security?.admitted(below);
           protocols.http2(socket);
         } else if (security?.admitPlain(socket) === false) refuse(undefined);
         else {
           const refusal = connections.admit(socket, urgency !== undefined);
           if (refusal === undefined) {
-            this.#gate.leave(below);
+            this.#parts.security?.admitted(below);
             this.#serve(newcomer);
           } else refuse(refusal);
         }
       };
-      const queue = (): void =>
-        lane.run(socket, urgency === "probe" ? "watching" : "connecting", decide);
-      // Nodes name the cluster in their first message, and never wait behind clients.
-      const isGated = isTls && !firstBytes.includes(CLUSTER_SERVER_NAME);
-      // Those beyond the limit wait too, but give way to later ones.
-      if (!isGated || this.#gate.waiting < connections.waitingMax) connections.awaitsTurn(socket);
-      if (isGated) this.#gate.enter(socket, queue);
-      else queue();
+      connections.awaitsTurn(socket);
+      lane.run(socket, urgency === "probe" ? "watching" : "connecting", decide);
     });
   }
 

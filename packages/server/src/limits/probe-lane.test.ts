@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { test } from "node:test";
-import type { WorkClass } from "@caucus/node";
+import type { WorkClass } from "@caucus/base";
 import { ProbeLane } from "./probe-lane.ts";
 
 test("H28: a client that sends hundreds of health checks passes others with the first hundred", () => {

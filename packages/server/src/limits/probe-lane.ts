@@ -1,6 +1,11 @@
 import type { Socket } from "node:net";
-import { type Allowance, type CaucusError, TokenBuckets } from "@caucus/base";
-import type { TimeSlices, WorkClass } from "@caucus/node";
+import {
+  type Allowance,
+  type CaucusError,
+  type Scheduler,
+  TokenBuckets,
+  type WorkClass,
+} from "@caucus/base";
 import { clientNetwork } from "./client-network.ts";
 
 /**
@@ -16,11 +21,11 @@ const CLIENTS_MAX = 10_000;
  * checks of other clients overtake them too.
  */
 export class ProbeLane {
-  readonly #slices: Pick<TimeSlices, "run">;
+  readonly #slices: Pick<Scheduler, "run">;
   readonly #passed: TokenBuckets;
   readonly #exempt = new WeakSet<Socket>();
 
-  constructor(slices: Pick<TimeSlices, "run">, nowMs: () => number = () => performance.now()) {
+  constructor(slices: Pick<Scheduler, "run">, nowMs: () => number = () => performance.now()) {
     this.#slices = slices;
     this.#passed = new TokenBuckets(CLIENTS_MAX, nowMs);
   }
@@ -30,7 +35,7 @@ export class ProbeLane {
     this.#exempt.add(socket);
   }
 
-  /** Like `TimeSlices.run`, for work caused by a request or a new connection on `socket`. */
+  /** Like `Scheduler.run`, for work caused by a request or a new connection on `socket`. */
   run(socket: Socket, of: WorkClass, work: (refusal?: CaucusError) => void): void {
     this.#slices.run(of === "watching" && !this.mayPass(socket) ? "ordinary" : of, work);
   }

@@ -1,4 +1,4 @@
-import type { TimeSlices } from "@caucus/node";
+import type { Scheduler } from "@caucus/base";
 import type { Registry } from "prom-client";
 import type { Budgets } from "../memory/budgets.ts";
 import { Series } from "./series.ts";
@@ -7,7 +7,7 @@ import { Series } from "./series.ts";
 export function declareAdmissionSeries(
   registry: Registry,
   budgets: Budgets,
-  slices: TimeSlices,
+  slices: Scheduler,
 ): void {
   const series = new Series(registry, "caucus_http");
   const all = Object.values(budgets.of);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { CaucusError, memorySizes, setMemory, setMemoryShare } from "@caucus/base";
+import { CaucusError, memorySizes, processScheduler, setMemory, setMemoryShare } from "@caucus/base";
 import { contextOf, newServer } from "../../test/contexts.ts";
 import { VIEW_BYTES } from "../memory/budgets.ts";
 import { type Built, LongResponses, type ResponsePlan } from "./long-responses.ts";
@@ -13,7 +13,7 @@ const BYTES = new Uint8Array(2 * MIB);
 function setUp(standing: "user" | "stranger" = "user") {
   const server = newServer();
   const budgets = server.budgets.of[standing];
-  const responses = new LongResponses(16 * MIB);
+  const responses = new LongResponses(16 * MIB, processScheduler);
   const seen = { bytes: 0, pages: [] as number[] };
   async function* pagesOf(total: number, memory: ResponseMemory) {
     for (let left = total; left > 0; ) {

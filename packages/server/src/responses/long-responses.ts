@@ -2,17 +2,14 @@
  * H43, H150: builds and sends the long responses of all APIs. Memory is reserved before anything long is
  * read, and equal requests share one response (docs/design/long-answers.md).
  */
-import { TickBudget } from "@caucus/base";
+import type { Scheduler } from "@caucus/base";
 import type { RequiredPermission } from "@caucus/node";
 import type { RequestContext } from "../context/request-context.ts";
 import { type Building, bytesIn, type Pieces, ResponseMemory } from "./response-memory.ts";
 
 const CACHED_MAX = 2_000;
-/** A socket takes this much in about a quarter of a millisecond. */
-const TICK_BYTES: number = 256 * 1_024;
-/** Where other work makes the ticks long, long responses keep a share of about this many bytes per ms. */
-const BYTES_PER_MS: number = 64 * 1_024;
-const TICK_BYTES_MAX: number = 1_024 * 1_024;
+/** With the work around it, a socket takes about this much in a millisecond. No part is longer. */
+const BYTES_PER_MS: number = 256 * 1_024;
 
 export interface Built extends Pieces {
   /** The latest revision when it was read. */
@@ -60,19 +57,15 @@ interface Crowd {
 }
 
 export class LongResponses {
-  /** H150: what all long responses together write in a tick, because another client's put takes several. */
-  readonly #sentBytes = new TickBudget(TICK_BYTES, (begin) => {
-    const beganMs = performance.now();
-    const share = (): number => (performance.now() - beganMs) * BYTES_PER_MS;
-    setImmediate(() => begin(Math.max(TICK_BYTES, Math.min(share(), TICK_BYTES_MAX))));
-  });
+  readonly #scheduler: Scheduler;
   readonly #crowds = new Map<string, Crowd>();
   /** Oldest first. */
   readonly #cached = new Map<string, Finished>();
   readonly #cachedBytesMax: number;
   #cachedBytes = 0;
 
-  constructor(cachedBytesMax: number) {
+  constructor(cachedBytesMax: number, scheduler: Scheduler) {
+    this.#scheduler = scheduler;
     this.#cachedBytesMax = cachedBytesMax;
   }
 
@@ -190,9 +183,13 @@ export class LongResponses {
     cut: Cut,
   ): AsyncGenerator<Uint8Array> {
     const { context, taken } = memory;
+    const scheduler = this.#scheduler;
     for await (const piece of rest === undefined ? pieces : streamed(pieces, rest, memory)) {
       for (const part of cut(piece)) {
-        await new Promise<void>((send) => this.#sentBytes.run(send, part.length));
+        // H150: all long responses share a slice, because another client's put takes several turns.
+        await scheduler.call("sending", () =>
+          scheduler.charge("sending", part.length / BYTES_PER_MS),
+        );
         context.check();
         const sinceMs = performance.now();
         yield part;
@@ -224,5 +221,6 @@ async function* streamed(
 }
 
 function* bySize(piece: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at < piece.length; at += TICK_BYTES) yield piece.subarray(at, at + TICK_BYTES);
+  for (let at = 0; at < piece.length; at += BYTES_PER_MS)
+    yield piece.subarray(at, at + BYTES_PER_MS);
 }

@@ -1,8 +1,9 @@
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Scheduler } from "@caucus/base";
 
 const LOOK_EVERY_MS = 200;
 /** On an agent, each may be a question to a member. */
-const SIGHTS_PER_TURN = 128;
+const SIGHTS_AT_ONCE = 128;
 
 type Sight = () => Promise<string | undefined>;
 
@@ -15,11 +16,13 @@ interface Followed {
 /** H186: tells waits whose answers are filtered by rights when those rights have changed. */
 export class Sights {
   readonly #rightsVersion: () => number | undefined;
+  readonly #scheduler: Scheduler;
   readonly #followed = new Set<Followed>();
   #isLooking = false;
 
-  constructor(rightsVersion: () => number | undefined) {
+  constructor(rightsVersion: () => number | undefined, scheduler: Scheduler) {
     this.#rightsVersion = rightsVersion;
+    this.#scheduler = scheduler;
   }
 
   /** Calls `changed` once `sight` gives another text than now, or fails. Returns the function that ends it. */
@@ -37,9 +40,9 @@ export class Sights {
       if (this.#followed.size === 0 || version === this.#rightsVersion()) continue;
       version = this.#rightsVersion();
       const all = [...this.#followed];
-      for (let at = 0; at < all.length; at += SIGHTS_PER_TURN) {
-        await Promise.all(all.slice(at, at + SIGHTS_PER_TURN).map(look));
-        await nextTurn();
+      for (let at = 0; at < all.length; at += SIGHTS_AT_ONCE) {
+        const some = all.slice(at, at + SIGHTS_AT_ONCE);
+        await this.#scheduler.call("events", () => Promise.all(some.map(look)));
       }
     }
     this.#isLooking = false;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
-import { TimeSlices } from "@caucus/node";
+import { Scheduler } from "@caucus/base";
 import { contextOf, newServer } from "../../test/contexts.ts";
 import { type LeaderNeed, Waits } from "./waits.ts";
 
@@ -12,7 +12,7 @@ function member(t: TestContext) {
   t.mock.method(performance, "now", () => nowMs);
   const status = { state: "running", leader: {} as object | undefined, isPaused: false };
   const config = {
-    slices: new TimeSlices({ monotonicMs: () => 0 }, setImmediate),
+    slices: new Scheduler({ monotonicMs: () => 0, defer: setImmediate }),
     service: { status: () => status },
   } as never;
   const waits = new Waits({ config, stopping: new AbortController().signal });

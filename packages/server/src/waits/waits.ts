@@ -1,4 +1,4 @@
-import { CaucusError, TickBudget } from "@caucus/base";
+import { CaucusError, type Scheduler } from "@caucus/base";
 import { ASKS_OTHERS_HEADER, RETRY_FOR_HEADER, type ReadOptions } from "@caucus/node";
 import { CUT_OFF_MS } from "../defaults.ts";
 import type { RouteReply } from "../http/exchange.ts";
@@ -6,8 +6,6 @@ import type { ServerConfig } from "../options.ts";
 import { LeaderContact } from "./leader-contact.ts";
 import { Sights } from "./sights.ts";
 
-/** About 10 ms of work. */
-const CROWD_GROUP_SIZE = 64;
 const NEW_SIGHT = "the rights have changed";
 
 /** What a request needs of its member's contact with the leader. A local read needs none. */
@@ -32,11 +30,7 @@ interface Host {
 /** H156: every wait of a request ends with its time, its client, the server, and its member's leader. */
 export class Waits {
   readonly contact: LeaderContact;
-  /**
-   * H183: lets a crowd of waits go on in small groups, each behind the work that is queued by then. So a
-   * write overtakes the crowd that the last one has woken. The limits on waits bound this queue.
-   */
-  readonly crowd: TickBudget;
+  readonly #scheduler: Scheduler;
   readonly #sights: Sights;
   /** What ends each wait that follows the registry. */
   readonly #ofRegistry = new Set<() => void>();
@@ -46,11 +40,10 @@ export class Waits {
 
   constructor({ config, stopping }: Host) {
     this.contact = new LeaderContact(config.service, config.cutOffMs ?? CUT_OFF_MS, stopping);
-    this.crowd = new TickBudget(CROWD_GROUP_SIZE, (begin) =>
-      setImmediate(() => config.slices.run("ordinary", () => begin())),
-    );
+    this.#scheduler = config.slices;
     this.#sights = new Sights(
       () => config.access?.auth.version ?? config.registry?.rightsVersion?.(),
+      config.slices,
     );
     this.contact.onLook(() => {
       const { leaderlessMs = 0 } = this.contact;
@@ -93,7 +86,8 @@ export class Waits {
       clearTimeout(timer);
       unfollow?.();
       this.#ofRegistry.delete(end);
-      await new Promise<void>((goOn) => this.crowd.run(goOn));
+      // H183: the limits on waits bound this queue.
+      await this.#scheduler.call("waking", () => {});
     }
   }
 

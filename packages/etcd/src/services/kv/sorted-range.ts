@@ -1,6 +1,6 @@
 /** A range that is sorted or filtered. It is known only after its last page, so it can't be streamed. */
+import type { Scheduler } from "@caucus/base";
 import type { KeyEntry } from "@caucus/kv";
-import type { TimeSlices } from "@caucus/node";
 import type { ResponseMemory } from "@caucus/server";
 import { Status } from "../../calls/status.ts";
 import { encodeKeyValues } from "../key-value-writer.ts";
@@ -16,7 +16,7 @@ export async function chooseKeys(
   query: RangeQuery,
   pages: AsyncIterable<readonly KeyEntry[]>,
   memory: ResponseMemory,
-  slices: TimeSlices,
+  slices: Scheduler,
 ): Promise<{ readonly pieces: Uint8Array[]; readonly more: boolean }> {
   const { limit } = query;
   let kept: KeyEntry[] = [];

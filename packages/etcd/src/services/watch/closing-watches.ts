@@ -1,14 +1,14 @@
-import type { TimeSlices } from "@caucus/node";
+import type { Scheduler } from "@caucus/base";
 import type { OpenWatch } from "./watch-writer.ts";
 
 const CLOSED_AT_ONCE = 20;
 
 /** N65: the watches of streams that have ended. Closing them all in one turn could cost an election. */
 export class ClosingWatches {
-  readonly #slices: Pick<TimeSlices, "run">;
+  readonly #slices: Pick<Scheduler, "run">;
   readonly #streams = new Map<Iterator<OpenWatch, undefined>, (watch: OpenWatch) => void>();
 
-  constructor(slices: Pick<TimeSlices, "run">) {
+  constructor(slices: Pick<Scheduler, "run">) {
     this.#slices = slices;
   }
 

@@ -5,12 +5,12 @@
  */
 
 import { gossipStateSchema } from "@caucus/api";
+import type { Scheduler } from "@caucus/base";
 import {
   type GossipService,
   type IdSnapshot,
   type NodeStateSnapshot,
   stringifySnapshot,
-  type TimeSlices,
 } from "@caucus/node";
 import { ofNode } from "@caucus/server/http";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -26,7 +26,7 @@ const STATE_FIELDS: ReadonlySet<string> = new Set(["node_states", "seed_addrs"])
  */
 export function gossipStateAnswer(
   gossip: GossipService,
-  slices: TimeSlices,
+  slices: Scheduler,
   more: () => object = () => ({}),
 ): SharedAnswer<Buffer> {
   return new SharedAnswer(slices, async () => {
@@ -44,7 +44,7 @@ export function gossipStateAnswer(
 export function registerGossipState(
   app: TypedApp,
   gossip: GossipService,
-  slices: TimeSlices,
+  slices: Scheduler,
   prefix: string,
 ): void {
   const state = gossipStateAnswer(gossip, slices);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TimeSlices } from "@caucus/node";
+import { processScheduler, Scheduler } from "@caucus/base";
 import { SharedAnswer } from "./shared-answer.ts";
 
-const SLICES = new TimeSlices({ monotonicMs: () => performance.now() }, setImmediate);
+const SLICES = processScheduler;
 
 test("H30: whoever asks while an answer is made gets the next one, together with all others", async () => {
   const endings: ((answer: string) => void)[] = [];
@@ -38,7 +38,7 @@ test("H30: a failure is told to those who asked, and the next one begins anew", 
 
 test("H30: those who waited for a large answer are not all answered in one turn", async () => {
   const turns: (() => void)[] = [];
-  const slices = new TimeSlices({ monotonicMs: () => 0 }, (turn) => turns.push(turn));
+  const slices = new Scheduler({ monotonicMs: () => 0, defer: (turn) => turns.push(turn) });
   const answer = new SharedAnswer(slices, async () => "x".repeat(2_000_000));
   let answered = 0;
   for (let count = 0; count < 3; count++) void answer.get().then(() => answered++);

@@ -1,4 +1,5 @@
-import { OneAtATime, type TimeSlices } from "@caucus/node";
+import type { Scheduler } from "@caucus/base";
+import { OneAtATime } from "@caucus/node";
 
 /**
  * H30: shares an answer that is slow to build and the same for all clients. Only one answer is
@@ -8,12 +9,12 @@ import { OneAtATime, type TimeSlices } from "@caucus/node";
  * waiting clients.
  */
 export class SharedAnswer<T extends string | Buffer> {
-  readonly #slices: TimeSlices;
+  readonly #slices: Scheduler;
   readonly #make: () => Promise<T>;
   readonly #builds = new OneAtATime();
   #next: Promise<T> | undefined;
 
-  constructor(slices: TimeSlices, make: () => Promise<T>) {
+  constructor(slices: Scheduler, make: () => Promise<T>) {
     this.#slices = slices;
     this.#make = make;
   }

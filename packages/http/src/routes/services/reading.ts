@@ -1,7 +1,6 @@
 /** One client's read of the registry, in turns that leave the event loop to others. */
 import { SERVICES_NAMED_MAX } from "@caucus/api";
-import { compareTexts, partitionPoint } from "@caucus/base";
-import type { TimeSlices } from "@caucus/node";
+import { compareTexts, partitionPoint, type Scheduler } from "@caucus/base";
 import {
   foldCase,
   isOwnApi,
@@ -16,7 +15,6 @@ import { invalid, registryOf, userOf } from "@caucus/server/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
 
-const TURN_MS = 4;
 /** A page ends with the item that takes it beyond this many characters. */
 const PAGE_LENGTH: number = 1_024 * 1_024;
 
@@ -36,7 +34,7 @@ interface Page {
 export class Reading {
   readonly registry: Registry;
   readonly user: RegistryUser;
-  readonly #slices: TimeSlices;
+  readonly #slices: Scheduler;
   readonly #context: RequestContext;
   /** The services that the client has named, and so must be allowed to discover. */
   readonly #named: readonly string[];
@@ -94,7 +92,7 @@ export class Reading {
   ): Promise<{ texts: string[]; isDone: boolean }> {
     const taken = await this.#slices.callFor(this.#context, "long", () => {
       const texts: string[] = [];
-      const endMs = performance.now() + TURN_MS;
+      const endMs = performance.now() + this.#slices.bulkMs;
       for (let left = length; left > 0 && texts.length < count; ) {
         const { done, value } = steps.next();
         if (done === true) return { texts, isDone: true };

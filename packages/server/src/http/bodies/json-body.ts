@@ -1,7 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
-import { CaucusError } from "@caucus/base";
-import type { TimeSlices } from "@caucus/node";
+import { CaucusError, type Scheduler } from "@caucus/base";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { JsonBounds } from "./json-bounds.ts";
 import { receiveBody } from "./receive-body.ts";
@@ -40,7 +39,7 @@ function describeSyntax(thrown: unknown): string {
 }
 
 /** For the canonical API: accepts `application/json` bodies only. */
-export function acceptJsonBodies(app: FastifyInstance, slices: TimeSlices): void {
+export function acceptJsonBodies(app: FastifyInstance, slices: Scheduler): void {
   app.removeAllContentTypeParsers();
   app.addContentTypeParser("application/json", receiverOf(slices));
 }
@@ -51,7 +50,7 @@ export function acceptJsonBodies(app: FastifyInstance, slices: TimeSlices): void
  */
 export function acceptAnyBodyAsJson(
   app: FastifyInstance,
-  slices: TimeSlices,
+  slices: Scheduler,
   prepare?: Prepare,
 ): void {
   app.removeAllContentTypeParsers();
@@ -64,7 +63,7 @@ type JsonReceiver = (
   done: (error: Error | null, body?: unknown) => void,
 ) => void;
 
-function receiverOf(slices: TimeSlices, prepare: Prepare = (json) => json): JsonReceiver {
+function receiverOf(slices: Scheduler, prepare: Prepare = (json) => json): JsonReceiver {
   return (request, payload, done) => {
     receiveBody(request, payload, { isJson: true, slices }, (error, bytes) => {
       if (bytes === undefined) done(error);

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { TimeSlices } from "@caucus/node";
+import type { Scheduler } from "@caucus/base";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { ArrivingBody } from "./arriving-body.ts";
 import { holdBody, SMALL_BODY_BYTES } from "./body-limits.ts";
@@ -7,7 +7,7 @@ import { holdBody, SMALL_BODY_BYTES } from "./body-limits.ts";
 interface Receiving {
   /** Whether the body must keep within the limits of JSON. */
   readonly isJson: boolean;
-  readonly slices: TimeSlices;
+  readonly slices: Scheduler;
 }
 
 /**
@@ -55,7 +55,7 @@ export function receiveBody(
 }
 
 /** For routes whose body is a value: accepts any bytes of any content type. */
-export function acceptAnyBytes(app: FastifyInstance, slices: TimeSlices): void {
+export function acceptAnyBytes(app: FastifyInstance, slices: Scheduler): void {
   app.removeAllContentTypeParsers();
   app.addContentTypeParser("*", (request, payload, done) => {
     receiveBody(request, payload, { isJson: false, slices }, done);

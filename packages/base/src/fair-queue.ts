@@ -1,4 +1,4 @@
-import { BoundedQueue } from "@caucus/base";
+import { BoundedQueue } from "./bounded-queue.ts";
 
 /** Whose work an item is. */
 export interface WorkOwner {

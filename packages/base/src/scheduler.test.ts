@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TimeSlices } from "./time-slices.ts";
+import { Scheduler } from "./scheduler.ts";
 
 /** An event loop in which only work takes time. */
 function harness() {
   const time = { nowMs: 0 };
   const turns: (() => void)[] = [];
-  const slices = new TimeSlices({ monotonicMs: () => time.nowMs }, (turn) => turns.push(turn));
+  const slices = new Scheduler({
+    monotonicMs: () => time.nowMs,
+    defer: (turn) => turns.push(turn),
+  });
   const done: string[] = [];
   /** Work that takes `ms`. */
   const work = (name: string, ms: number) => (): void => {
@@ -50,10 +53,10 @@ test("N65: work is done at once while the turn has time left", () => {
   assert.deepEqual(turn(), ["e"]);
 });
 
-test("N65: what waits joins earlier work of its turn in what that has deferred, such as a Raft turn", () => {
-  const { done, slices, turn, turns, work } = harness();
+test("N65: what waits joins earlier work of its turn in one batch of the log", () => {
+  const { slices, turn, work } = harness();
   slices.run("ordinary", () => {
-    turns.push(() => done.push("raft"));
+    slices.at("log", work("raft", 0));
     work("a", 20)();
   });
   slices.run("ordinary", work("b", 1));
@@ -173,9 +176,9 @@ test("N66: begun work goes first; addresses take turns, and so do the connection
   const { slices, turn, useUp, work } = harness();
   useUp();
   const burst = { client: "10.0.0.1", connection: {} };
-  for (const name of ["a1", "a2", "a3"]) slices.start(burst, work(name, 1));
-  slices.start({ client: "10.0.0.1", connection: {} }, work("b", 1));
-  slices.start({ client: "10.0.0.2", connection: {} }, work("c", 1));
+  for (const name of ["a1", "a2", "a3"]) slices.runFor(burst, "arriving", work(name, 1));
+  slices.runFor({ client: "10.0.0.1", connection: {} }, "arriving", work("b", 1));
+  slices.runFor({ client: "10.0.0.2", connection: {} }, "arriving", work("c", 1));
   slices.runFor(burst, "ordinary", work("begun", 1));
   assert.deepEqual(turn(), ["begun", "a1", "c", "b", "a2", "a3"]);
 });
@@ -189,4 +192,56 @@ test("N65: long work and events keep turns short, but get their share of turns t
     assert.equal(turn().length, 16);
     assert.deepEqual([turn().length, turn().length], [4, 2]);
   }
+});
+
+test("N65: a step that is asked for during its own or a later one waits for the next turn", () => {
+  const { slices, turn, turns, work } = harness();
+  slices.at("flush", () => {
+    work("flush", 0)();
+    slices.at("flush", work("next flush", 0));
+  });
+  slices.at("log", () => {
+    work("log", 0)();
+    slices.at("log", work("next log", 0));
+  });
+  assert.deepEqual(turn(), ["log", "flush"]);
+  assert.deepEqual(turn(), ["next log", "next flush"]);
+  assert.equal(turns.length, 0);
+});
+
+test("N65: a request and its answer take one turn each, and a small frame none", () => {
+  const { slices, turn, turns, work } = harness();
+  slices.charge("frames", 0.01);
+  assert.equal(turns.length, 0);
+  slices.run("arriving", () => slices.at("log", work("ask", 0)));
+  assert.deepEqual([turns.length, turn(), turns.length], [1, ["ask"], 0]);
+  slices.at("log", () => slices.run("ordinary", () => slices.at("flush", work("answer", 0))));
+  assert.deepEqual([turn(), turns.length], [["answer"], 0]);
+});
+
+test("N65: frames have their own time, also while other work rests or has used up the turn", () => {
+  const { slices, turn, useUp, work } = harness();
+  useUp();
+  slices.connectionCame();
+  slices.run("ordinary", work("rests", 1));
+  slices.charge("frames", 4);
+  assert.deepEqual([slices.hasTime("frames"), slices.hasTime("members")], [false, true]);
+  const read = (name: string) => (): void => {
+    work(name, 0)();
+    slices.charge("frames", 2);
+    if (name === "a") slices.later("frames", work("a again", 0));
+  };
+  for (const name of ["a", "b", "c"]) slices.later("frames", read(name));
+  assert.equal(slices.waiting, 1);
+  assert.deepEqual(turn(), ["a", "b"]);
+  assert.deepEqual(turn(), ["c", "a again", "rests"]);
+});
+
+test("N65: an error in one piece of work does not end the turns", () => {
+  const { done, slices, turn, work } = harness();
+  slices.later("ordinary", () => assert.fail("a bug"));
+  slices.later("ordinary", work("next", 0));
+  slices.at("log", work("log", 0));
+  assert.throws(turn, /a bug/);
+  assert.deepEqual([[...done], turn()], [["log"], ["next"]]);
 });
