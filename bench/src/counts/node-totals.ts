@@ -30,6 +30,9 @@ export async function totalsOf(pid: number, folder: string): Promise<Counts> {
   return {
     ...byThread("CPU µs", "processorMicros"),
     ...byThread("wake-ups", "wakeUps"),
+    "turns of the main event loop": own.turns,
+    "immediates planned": own.immediates,
+    "timers set": own.timers,
     "gRPC frames sent": own.frames,
     "… their bytes": own.frameBytes,
     "hand-overs to the writer thread": own.handOvers,

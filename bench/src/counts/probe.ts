@@ -19,6 +19,10 @@ export interface Probed {
   frames: number;
   frameBytes: number;
   handOvers: number;
+  /** Passes of the event loop. */
+  turns: number;
+  immediates: number;
+  timers: number;
   recordsRead: number;
   recordsWritten: number;
 }
@@ -31,6 +35,7 @@ interface RocksBinding {
 
 const totals: Probed = {
   ...{ allocatedBytes: 0, frames: 0, frameBytes: 0 },
+  ...{ turns: 0, immediates: 0, timers: 0 },
   ...{ handOvers: 0, recordsRead: 0, recordsWritten: 0 },
 };
 /** RocksDB gives each put and each deletion the next number. */
@@ -81,6 +86,19 @@ function countHandOvers(): void {
   }) as typeof compareExchange;
 }
 
+function countCallbacks(): void {
+  const counted = <Plan extends object>(plan: Plan, total: "immediates" | "timers"): Plan =>
+    new Proxy(plan, {
+      apply(target, self, args) {
+        totals[total]++;
+        return Reflect.apply(target as () => unknown, self, args);
+      },
+    });
+  globalThis.setImmediate = counted(setImmediate, "immediates");
+  globalThis.setTimeout = counted(setTimeout, "timers");
+  globalThis.setInterval = counted(setInterval, "timers");
+}
+
 function countRecords(): void {
   const { dlopen } = process;
   process.dlopen = (...args): void => {
@@ -115,12 +133,14 @@ if (isMainThread) {
   countStreamWrites();
   countSocketWrites();
   countHandOvers();
+  countCallbacks();
   countRecords();
 }
 const folder = decodeURIComponent(new URL(import.meta.url).search.slice(1));
 createServer((socket) => {
   totals.allocatedBytes = allocatedBytes();
   totals.recordsWritten = lastSequence();
+  totals.turns = performance.nodeTiming.uvMetricsInfo.loopCount;
   socket.end(JSON.stringify(totals));
 })
   .listen(join(folder, basename(readlinkSync("/proc/thread-self"))))
