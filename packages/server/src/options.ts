@@ -20,8 +20,8 @@ export interface ServerOptions {
    */
   readonly metrics?: NodeMetrics | undefined;
   /**
-   * The node's own time slices, so that its reads and all other work share each event-loop turn.
-   * Default: separate ones.
+   * The node's scheduler, so that its reads and all other work share each turn of the event loop.
+   * Default: that of the process.
    */
   readonly slices?: Scheduler;
   /** If absent, no port speaks TLS or asks for a credential. */

@@ -194,13 +194,11 @@ export class GatewayExchange implements Exchange {
   }
 
   #workOff(): void {
-    setImmediate(() =>
-      this.#slices.run("long", () => {
-        if (this.#response.destroyed) return;
-        while (this.#backlog[0]?.() === true) this.#backlog.shift();
-        if (this.#backlog.length > 0) this.#workOff();
-      }),
-    );
+    this.#slices.later("long", () => {
+      if (this.#response.destroyed) return;
+      while (this.#backlog[0]?.() === true) this.#backlog.shift();
+      if (this.#backlog.length > 0) this.#workOff();
+    });
   }
 
   /** Errors have the fields of all versions of etcd, because each client knows only some. */
