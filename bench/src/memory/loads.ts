@@ -39,7 +39,7 @@ export const WAYS: readonly (readonly [keyof Ports, new (port: Port, from: strin
   ["agent", OwnClient],
   ["agent", ConsulClient],
 ];
-const [ONLY_GRPC, ONLY_ETCD] = [1, 2];
+const [ONLY_GRPC, ONLY_ETCD, WITH_MANY_WATCHES] = [1, 2, 3];
 
 /** The clients of one mix, and what they were told. */
 export class Mix {
@@ -160,6 +160,18 @@ export const LOADS: Readonly<Record<string, (mix: Mix) => Promise<void>>> = {
       (client, at) => mix.follow((client as GrpcClient).watch(`idle/${at}/`, mix.revision, 1_000)),
       ONLY_GRPC,
     ),
+  /** Their events are too short to count as large messages. */
+  "stalled-watches": async (mix) => {
+    const stall: Ask = (client) =>
+      (client as GrpcClient | GatewayClient | OwnClient)
+        .stall("shared/", 1_000)
+        .then(() => mix.ended);
+    const put: Ask = (client) =>
+      whole(client.put("shared/key", VALUE.subarray(0, 15_000))).then(() => sleep(500));
+    // A node opens no further watches for a client that is behind, so the events begin later.
+    const putting = sleep(5_000).then(() => mix.crowd(1, put));
+    await Promise.all([mix.crowd(24, stall, WITH_MANY_WATCHES), putting]);
+  },
   connections: (mix) =>
     mix.crowd(6_000, (client, at) => mix.follow(client.watch(`idle/${at}/`, mix.revision))),
   calls: (mix) =>

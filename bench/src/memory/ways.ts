@@ -6,6 +6,7 @@ import { connect, type Socket } from "node:net";
 import { PassThrough, type Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { connect as connectTls, createSecureContext, type SecureContext } from "node:tls";
+import { WebSocket } from "ws";
 import { message } from "../etcd-client/etcd-calls.ts";
 import { base64, HOST } from "../wide/drivers/driver.ts";
 
@@ -99,6 +100,23 @@ export class OwnClient extends Client {
     return stream;
   };
   backup = (): Promise<Readable> => this.ask("GET", "/api/backup");
+
+  /** `count` watches share a WebSocket, which is not read. */
+  async stall(prefix: string, count: number): Promise<void> {
+    const headers = this.token === undefined ? {} : { authorization: `Bearer ${this.token}` };
+    const createConnection = (): Socket => this.socket;
+    const socket = new WebSocket(`ws://${HOST}/api/socket`, { headers, createConnection });
+    socket.on("unexpected-response", (_, { statusCode = 0 }) =>
+      socket.emit("error", errorOf(statusCode, "no WebSocket")),
+    );
+    await once(
+      socket.on("error", () => {}),
+      "open",
+    );
+    socket.pause();
+    for (let id = 0; id < count; id++)
+      socket.send(JSON.stringify({ kind: "watch", id: `${id}`, prefix }));
+  }
 }
 
 export class ConsulClient extends Client {
@@ -127,6 +145,12 @@ export class GatewayClient extends Client {
       create_request: { ...under(prefix), start_revision: revision + 1, prev_kv: true },
     });
   backup = (): Promise<Readable> => this.#post("maintenance/snapshot", {});
+
+  /** `count` watches share a response, which is not read. */
+  async stall(prefix: string, count: number): Promise<void> {
+    const request = `${JSON.stringify({ create_request: under(prefix) })}\n`;
+    await this.#post("watch", Buffer.from(request.repeat(count)));
+  }
 
   #post(route: string, body: object): Promise<Readable> {
     return this.ask("POST", `/v3/${route}`, body);
@@ -176,6 +200,11 @@ export class GrpcClient extends Client {
   watch(prefix: string, revision: number, count = 1): Promise<Readable> {
     const request = message(message(prefix, `${prefix}~`, revision + 1, 0, undefined, 1));
     return this.#call("Watch/Watch", request, count);
+  }
+
+  /** `count` watches share a stream, which is not read. */
+  async stall(prefix: string, count: number): Promise<void> {
+    await this.#call("Watch/Watch", message(message(prefix, `${prefix}~`)), count);
   }
 
   override close(): void {

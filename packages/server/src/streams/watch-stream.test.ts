@@ -73,6 +73,22 @@ test("H56: beyond 16 KiB, or 1 KiB on a busy connection, only spare memory is jo
   }
 });
 
+test("H55: the watches of a client that does not read keep no more than the budget, and all go on later", () => {
+  const unread: (() => void)[] = [];
+  const send: WatchOutlet["send"] = (_message, _bytes, taken) =>
+    void unread.push(taken ?? assert.fail());
+  const { budget, open } = bench({ isBusy: () => true, send });
+  const [message = assert.fail()] = messagesOf([15_000]);
+  let waiting = Array.from({ length: 5_000 }, open);
+  for (let round = 0; waiting.length > 0; round++) {
+    waiting = waiting.filter((stream) => stream.tell(message) === "declined");
+    assert.ok(unread.length > 100 && unread.length < 1_000 && round < 50, `${unread.length}`);
+    assert.equal(budget.bytes, 15_000 * unread.length);
+    for (const taken of unread.splice(0)) taken();
+  }
+  assert.equal(budget.bytes, 0);
+});
+
 test("E4: no revision is joined that must wait for an answer about progress", () => {
   const { open, sent } = bench({ lastJoined: () => 2 });
   assert.equal(open().tellJoined(messagesOf([1, 1, 1]))?.count, 2);

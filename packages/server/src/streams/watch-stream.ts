@@ -13,8 +13,8 @@ import type { RequestContext } from "../context/request-context.ts";
 import { type Encode, JoinedMessages, SMALL_MESSAGE_BYTES } from "./joined-messages.ts";
 import type { LargeMessages } from "./large-messages.ts";
 
-/** What a watch may join without a budget while its connection is busy. All watches of a connection may add as much. */
-const BUSY_JOINED_BYTES = 1_024;
+/** What a watch may send without a budget while its connection is busy. All watches of a connection may add as much. */
+const BUSY_FREE_BYTES = 1_024;
 
 /** How a protocol brings the messages of one watch to its client. */
 export interface WatchOutlet {
@@ -76,7 +76,12 @@ export class WatchStream implements WatchSink {
   tell(message: WatchMessage): SinkState {
     if (this.#mustWait(message)) return "declined";
     const bytes = this.#outlet.encode(message);
-    if (bytes.length > SMALL_MESSAGE_BYTES) {
+    const isBusy = this.#outlet.isBusy();
+    const isFree = bytes.length <= (isBusy ? BUSY_FREE_BYTES : SMALL_MESSAGE_BYTES);
+    // A connection that reads is busy too, with a crowd of watches. With spare memory, those need no turns.
+    const mayBorrow = !isFree && bytes.length <= SMALL_MESSAGE_BYTES;
+    const borrowed = mayBorrow ? this.#large.borrow(bytes.length) : undefined;
+    if (!isFree && borrowed === undefined) {
       if (!this.#large.begin(this, bytes.length)) return "declined";
       this.#meter?.sent(bytes.length);
       this.#outlet.send(message, bytes, () => {
@@ -87,8 +92,11 @@ export class WatchStream implements WatchSink {
     }
     this.#large.leave(this);
     this.#meter?.sent(bytes.length);
-    const isBusy = this.#outlet.isBusy();
-    this.#outlet.send(message, bytes, isBusy ? () => this.resume() : undefined);
+    const taken = (): void => {
+      borrowed?.close();
+      this.resume();
+    };
+    this.#outlet.send(message, bytes, isBusy ? taken : undefined);
     return isBusy ? "full" : "ready";
   }
 
@@ -100,7 +108,7 @@ export class WatchStream implements WatchSink {
     if (wanted.pieces.length < 2) return undefined;
     if (this.#mustWait(messages[0] as RevisionMessage)) return { count: 0, state: "declined" };
     const isBusy = outlet.isBusy();
-    const freeBytes = isBusy ? BUSY_JOINED_BYTES : SMALL_MESSAGE_BYTES;
+    const freeBytes = isBusy ? BUSY_FREE_BYTES : SMALL_MESSAGE_BYTES;
     const borrowed = wanted.bytes > freeBytes ? this.#large.borrow(wanted.bytes) : undefined;
     const joined = borrowed === undefined ? wanted.upToBytes(freeBytes) : wanted;
     if (joined.pieces.length === 0) return undefined;

@@ -3,7 +3,7 @@ import type { SocketAnswer } from "@caucus/api";
 import { SMALL_MESSAGE_BYTES } from "@caucus/server";
 import type { WebSocket } from "../../websockets/accept-websockets.ts";
 
-/** While more than this waits, each watch adds at most one small message. */
+/** While more than this waits, each watch adds at most one message, within the budget for events. */
 const BUSY_BYTES = 64 * 1_024;
 
 /** While more than this waits, the client is not listened to. */
