@@ -207,3 +207,18 @@ test("H43: responses that can't be streamed grow one at a time, also in the smal
   first?.close();
   await second?.response;
 });
+
+test("H150: a cached response keeps only its own bytes alive", async () => {
+  const { ask } = setUp();
+  const build = async () => ({ revision: 5, pieces: [Buffer.from("tiny"), BYTES.subarray(0, 9)] });
+  const first = ask(0, { isCached: true, build });
+  await first.response;
+  first.close();
+  const again = ask(0, { isCached: true, build: () => assert.fail("it is not cached") });
+  const { pieces } = (await again.response).built;
+  assert.deepEqual(
+    pieces.map(({ buffer }) => buffer.byteLength),
+    [4, 9],
+  );
+  again.close();
+});

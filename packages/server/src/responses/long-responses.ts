@@ -164,6 +164,10 @@ export class LongResponses {
   #cache(name: string, finished: Finished): void {
     this.#evict(name);
     if (finished.bytes > this.#cachedBytesMax) return;
+    // A piece may be cut from a pool of Node.js, or from a page, all of which it would keep alive.
+    const { pieces } = finished.built;
+    for (const [at, piece] of pieces.entries())
+      if (piece.buffer.byteLength > piece.length) pieces[at] = new Uint8Array(piece);
     this.#cached.set(name, finished);
     this.#cachedBytes += name.length + finished.bytes;
     for (const oldest of this.#cached.keys()) {
