@@ -1,13 +1,14 @@
 /** Signals, child processes and ports. They are apart, so that a short command does not load them. */
 
 export {
+  IS_KNOWN_V8,
   limitYoungGeneration,
   tuneCollector,
   withLeastMemory,
 } from "./process/garbage-collector.ts";
 export { bytesWithProgress, chunksOf, firstLine, interruptible } from "./process/interruptible.ts";
 export { isPipedInto, type JobProcess, processesOf, signalJob } from "./process/job-processes.ts";
-export { guardMemory } from "./process/memory-guard.ts";
+export { guardMemory, guardWarnings } from "./process/memory-guard.ts";
 export { checkPorts, type WantedPort, whyNotListen } from "./process/port-check.ts";
 export {
   hasTerminal,

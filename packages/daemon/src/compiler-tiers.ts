@@ -1,4 +1,5 @@
 import { setFlagsFromString } from "node:v8";
+import { IS_KNOWN_V8 } from "@caucus/cli-base/process";
 
 /**
  * One write calls hundreds of functions once each. By default, V8's quick optimizer, Maglev, waits for 400
@@ -9,5 +10,5 @@ const FLAGS = ["--invocation-count-for-maglev=50", "--minimum-invocations-after-
 
 /** Only for the V8 of Node.js 26: another may lack a flag, and would print an error. */
 export function tuneCompiler(): void {
-  if (process.versions.v8.startsWith("14.")) setFlagsFromString(FLAGS.join(" "));
+  if (IS_KNOWN_V8) setFlagsFromString(FLAGS.join(" "));
 }

@@ -5,7 +5,7 @@ import {
   assert,
   formatAddress,
   type Logger,
-  MEMORY,
+  MEMORY_MB_MIN,
   parseAddress,
   setMemory,
   withoutSecrets,
@@ -29,7 +29,6 @@ import {
 } from "@caucus/cli-base/logger";
 import {
   checkPorts,
-  guardMemory,
   limitYoungGeneration,
   type StopSignal,
   tuneCollector,
@@ -39,6 +38,7 @@ import {
 } from "@caucus/cli-base/process";
 import { AGENT_NOTICE } from "@caucus/node";
 import { tuneCompiler } from "./compiler-tiers.ts";
+import { followMemoryLimit } from "./follow-memory-limit.ts";
 import { keepGivenFiles } from "./given-files.ts";
 import { runGossipDemo } from "./gossip-demo.ts";
 import { runtimeWarnings } from "./machine/runtime-warnings.ts";
@@ -160,7 +160,7 @@ async function runNode(
     // Only now, because V8 would not take the code that was compiled ahead under other flags.
     tuneCollector();
     tuneCompiler();
-    if (MEMORY.sum > 0) guardMemory(MEMORY.sum, ended);
+    followMemoryLimit(MEMORY_MB_MIN[flags.id === undefined ? "agent" : "member"], logger, ended);
     announce(url, plan, member, logger);
     // A parent can't tell this from the port, where another process may answer.
     if (flags.exitWithParent) process.send?.({ listening: url }, () => {});

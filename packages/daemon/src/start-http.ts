@@ -1,5 +1,6 @@
 import type { AgentOption } from "@caucus/agent";
 import { type Address, CaucusError, type Logger, parseAddress } from "@caucus/base";
+import { guardWarnings } from "@caucus/cli-base/process";
 import { SITE } from "@caucus/dashboard";
 import type { DnsServer } from "@caucus/dns";
 import type { EtcdOptions, EtcdServer } from "@caucus/etcd";
@@ -36,6 +37,7 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
   const warnings = (): readonly string[] => [
     ...(options.warnings?.() ?? []),
     ...(files?.warnings() ?? []),
+    ...guardWarnings(),
     ...warningsOfFiles(options.registry?.files?.()),
     ...(options.audit?.log.warnings() ?? []),
   ];

@@ -15,7 +15,7 @@ import {
 const HEAP_GROWTH_PERCENT = 150;
 
 /** That of Node.js 26. Another may lack a flag, and would print an error. */
-const IS_KNOWN_V8: boolean = process.versions.v8.startsWith("14.");
+export const IS_KNOWN_V8: boolean = process.versions.v8.startsWith("14.");
 
 /** V8 counts a young generation as three semi-spaces. It lowers this for a thread with a smaller limit. */
 const THREAD_SEMI_SPACE_MB = READER_YOUNG_GENERATION_MB / 3;

@@ -8,11 +8,22 @@ interface Koffi {
   load(library: string): { func(declaration: string): LibcFunction };
 }
 
-/** The result does nothing if the C library lacks the function, or if koffi has no build for this machine. */
+let koffi: Koffi | false | undefined;
+
+/** False if it is not installed, or has no build for this machine. */
+export function loadKoffi(): Koffi | false {
+  try {
+    koffi ??= createRequire(import.meta.url)("koffi") as Koffi;
+  } catch {
+    koffi = false;
+  }
+  return koffi;
+}
+
+/** The result does nothing without koffi, or if the C library lacks the function. */
 export function libcFunction(declaration: string): LibcFunction {
   try {
-    const koffi = createRequire(import.meta.url)("koffi") as Koffi;
-    return koffi.load("libc.so.6").func(declaration);
+    return (loadKoffi() || undefined)?.load("libc.so.6").func(declaration) ?? ((): void => {});
   } catch {
     return () => {};
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import v8 from "node:v8";
 import { FULL_MEMORY_MB, MEMORY_MB_MIN, memorySizes } from "@caucus/base";
 import { planMemory } from "./memory-plan.ts";
@@ -15,11 +15,26 @@ const MEMBER = {
   connectionsMax: 4_096,
 };
 
-test("without a limit, however Node.js reports that, every part has its full size", (t) => {
-  const limit = t.mock.method(process, "constrainedMemory");
+/** The files below /sys/fs/cgroup, and what Node.js makes of them. */
+function inCgroup(t: TestContext, groups: string, limits: object, reported = 0): void {
+  t.mock.restoreAll();
+  t.mock.method(process, "constrainedMemory", () => reported);
+  const files = new Map(Object.entries(limits).map(([name, n]) => [`/sys/fs/cgroup/${name}`, n]));
+  files.set("/proc/self/cgroup", groups);
+  t.mock.method(fs, "readFileSync", (path: string) =>
+    Buffer.from(`${files.get(path) ?? assert.fail("ENOENT")}\n`),
+  );
+}
+
+test("without a limit, however the system says that, every part has its full size", (t) => {
   const sizes = { ...memorySizes(FULL_MEMORY_MB), sum: 0 };
-  for (const none of [undefined, 0, 2 ** 63 - 4_096, 2 ** 64]) {
-    limit.mock.mockImplementation(() => none as number);
+  for (const [groups, limits, reported] of [
+    ["", {}, 0],
+    ["0::/a", { "a/memory.max": "max", "a/memory.high": "max" }, 2 ** 64],
+    ["4:memory:/", { "memory/memory.limit_in_bytes": 2 ** 63 - 4_096 }, 2 ** 63 - 4_096],
+    ["0::/../other", { "memory.max": 600 * MIB }, 0],
+  ] as const) {
+    inCgroup(t, groups, limits, reported);
     const plan = planMemory(MEMBER, {});
     assert.deepEqual(
       [plan.scaled.memoryMb, plan.sizes, plan.warning],
@@ -28,8 +43,21 @@ test("without a limit, however Node.js reports that, every part has its full siz
   }
 });
 
+test("H260: the limit is the least along the path of the cgroup, in either version", (t) => {
+  const [low, high] = [600 * MIB, 900 * MIB];
+  for (const [groups, limits] of [
+    ["0::/a.slice/b.service", { "a.slice/memory.max": low, "a.slice/b.service/memory.max": "max" }],
+    ["0::/a/b/c", { "a/memory.max": high, "a/b/memory.high": low, "a/b/c/memory.max": high }],
+    ["1:net_cls:/\n0::/a", { "a/memory.max": low }],
+    ["3:cpu,memory:/a/b\n0::/", { "memory/a/memory.limit_in_bytes": low }],
+  ] as const) {
+    inCgroup(t, groups, limits);
+    assert.equal(planMemory(MEMBER, {}).scaled.memoryMb, 629, groups);
+  }
+});
+
 test("the container's limit is the default, and a larger sum gets a warning", (t) => {
-  t.mock.method(process, "constrainedMemory", () => 400 * MIB);
+  inCgroup(t, "0::/", { "memory.max": 400 * MIB }, 400 * MIB);
   const agent = planMemory({ ...MEMBER, id: undefined }, {});
   assert.deepEqual([agent.scaled.memoryMb, agent.warning], [419, undefined]);
   const member = planMemory(MEMBER, {});
@@ -81,14 +109,14 @@ test("an option overrides its part, even with its default value", () => {
 });
 
 test("only a given sum beyond the full sizes enlarges the cache, and never beyond the binding's limit", (t) => {
-  t.mock.method(process, "constrainedMemory", () => 2_400 * MIB);
+  inCgroup(t, "0::/", { "memory.max": 2_400 * MIB }, 2_400 * MIB);
   const extraOf = (memoryMb?: number) => planMemory({ ...MEMBER, memoryMb }, {}).sizes.extraCache;
   assert.deepEqual([undefined, FULL_MEMORY_MB, 3_048].map(extraOf), [0, 0, 500_000_000]);
   assert.ok(memorySizes().blockCache + extraOf(1_000_000) < 2 ** 32);
 });
 
 test("H261: the defaults for watches and connections follow the sum, and given values stay", (t) => {
-  t.mock.method(process, "constrainedMemory", () => 0);
+  inCgroup(t, "", {});
   const limitsOf = (flags: object, sources = {}): number[] => {
     const { scaled } = planMemory({ ...MEMBER, ...flags }, sources);
     return [scaled.watchesMax, scaled.connectionsMax];

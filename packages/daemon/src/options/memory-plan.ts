@@ -1,9 +1,6 @@
-import fs from "node:fs";
-import { totalmem } from "node:os";
 import v8 from "node:v8";
 import {
   CaucusError,
-  decodeText,
   extraCacheBytes,
   FULL_MEMORY_MB,
   MEMORY_MB_MIN,
@@ -11,6 +8,7 @@ import {
   memorySizes,
 } from "@caucus/base";
 import type { Sources } from "@caucus/cli-base";
+import { cgroupLimitMb } from "../machine/cgroup-limit.ts";
 import type { NodeFlags } from "./node-schema.ts";
 
 interface MemoryPlan {
@@ -34,13 +32,12 @@ export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
       `--memory-mb must be at least ${leastMb} for ${node}, not ${memoryMb}`,
     );
   }
-  const reported = process.constrainedMemory();
-  const hard = withoutSoftLimit(reported);
-  const limitMb = asLimitMb(hard);
+  const limitMb = cgroupLimitMb();
   const wantedMb = Math.min(memoryMb ?? limitMb ?? Infinity, FULL_MEMORY_MB);
   // Node.js gives its heap half of what it takes for the limit, and only a flag at its start changes that.
   const heapMb = Math.floor(v8.getHeapStatistics().heap_size_limit / 1_000_000);
-  const isHeapShort = hard !== reported && 2 * heapMb < wantedMb;
+  const takenMb = process.constrainedMemory() / 1_000_000 || Infinity;
+  const isHeapShort = takenMb < Math.min(limitMb ?? Infinity, wantedMb) && 2 * heapMb < wantedMb;
   const usableMb = isHeapShort ? 2 * heapMb : limitMb;
   const sumMb = memoryMb ?? (usableMb && Math.max(usableMb, leastMb));
   // The limit of a cgroup says what the process may take, not that it should.
@@ -65,34 +62,4 @@ export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
     connectionsMax: part("connectionsMax", id === undefined ? 2 * leastMb : FULL_MEMORY_MB),
   };
   return { sizes, scaled, warning: warning ?? (isHeapShort ? ofHeap : undefined) };
-}
-
-/** For no limit, Node.js reports 0, about 2 ** 63 or 2 ** 64, depending on the system and its version of cgroups. */
-function asLimitMb(bytes: number): number | undefined {
-  // Some sandboxes report their limit as the size of the machine, so an equal one counts.
-  return bytes >= 1_000_000 && bytes <= totalmem() ? Math.floor(bytes / 1_000_000) : undefined;
-}
-
-/**
- * Under cgroup v1, Node.js reports the lower of the soft and the hard limit. The soft one, which is
- * Docker's `--memory-reservation`, only says whose pages go first when the machine is short of memory.
- */
-function withoutSoftLimit(reported: number): number {
-  const group = /^\d+:memory:(.*)$/m.exec(textAt("/proc/self/cgroup"))?.[1] ?? "";
-  // A container sees its own group at the root of the mount.
-  for (const folder of [`/sys/fs/cgroup/memory${group}`, "/sys/fs/cgroup/memory"]) {
-    const soft = Number(textAt(`${folder}/memory.soft_limit_in_bytes`));
-    const hard = Number(textAt(`${folder}/memory.limit_in_bytes`));
-    if (hard > 0) return soft === reported ? hard : reported;
-  }
-  return reported;
-}
-
-/** Empty if the system has no such file. */
-function textAt(path: string): string {
-  try {
-    return decodeText(fs.readFileSync(path));
-  } catch {
-    return "";
-  }
 }

@@ -56,7 +56,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
       ...checkVersions(survey),
       ...each(warningsOf("versions")),
     ],
-    runtime: each(checkRuntime),
+    runtime: [...each(checkRuntime), ...each(warningsOf("runtime"))],
     settings: [...checkSettings(survey), ...each(checkConsulFiles)],
     certificates: each(checkCertificates),
     credentials: checkCredentials(survey),

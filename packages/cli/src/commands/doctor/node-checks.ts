@@ -26,7 +26,11 @@ const TOLD_BY_METRICS =
   /^the (disk of this node is|clock of this node is|\w+ certificate expire|table \w+ is over|gossip table is)/;
 
 /** The warnings of a node that belong to another check than its health. Each ends with its advice. */
-const OF_CHECK = { versions: "--hold-state-level ", backup: "--backup-dir " } as const;
+const OF_CHECK = {
+  versions: "--hold-state-level ",
+  backup: "--backup-dir ",
+  runtime: "the memory guard ",
+} as const;
 
 /** N57: how a member names another one that it refuses. */
 export const OF_OLD_MEMBER: RegExp = /^node \d+ runs Caucus /;
