@@ -33,16 +33,14 @@ const BRANCHES: Readonly<Record<string, readonly string[]>> = {
     "this.#state.copiesLater(old.stateKey)",
   ],
   "kv/core/keys/key-counts": [
-    "count += segment.count",
-    "revisions > 3 * count + this.#stepKeys",
+    "revisions > 3 * count + limit",
     "isWithinReach(deletion, range)",
-    "2 * behind > this.#segments.counted",
     "values.length > 0",
     "bytesLeft <= 0",
     "quick !== undefined",
   ],
-  "kv/core/keys/key-segments": ["this.#starts.length > segmentsMax"],
   "kv/core/txn/txn-limits": ["overlap(part, range)"],
+  "node/pages/segments": ["count += segment.count", "this.bytes > bytesMax"],
   "node/replica/kv-state-machine": [
     "outcome === undefined",
     "pending.workBytes >= THRESHOLDS.batchWorkBytesMax",

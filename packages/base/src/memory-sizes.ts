@@ -26,7 +26,6 @@ const PARTS = {
   logEntries: [2, 8],
   eventIndex: [16, 64],
   eventCache: [8, 32],
-  keyCounts: [16, 64],
   pages: [16, 128],
   cachedAnswers: [2, 16],
   requests: [10, 40],

@@ -35,10 +35,9 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
     "[events that watches have read](../design/watches.md)",
     "with their encodings. An event is kept for ten seconds after its last use at most",
   ],
-  keyCounts: ["counting keys", "per thread; only reached with keys that are kilobytes long"],
   pages: [
     "[ranges that are read](../design/pages.md)",
-    "only what is listed is kept. It shrinks faster than the other parts",
+    "only what is listed or counted is kept. It shrinks faster than the other parts",
   ],
   cachedAnswers: ["cache of Consul API responses", ""],
   requests: [

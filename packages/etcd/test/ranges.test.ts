@@ -50,9 +50,10 @@ describe("a range that takes many reads", () => {
     await must(grpc, "DeleteRange", { key: "k/new" });
   });
 
-  it("E41: goes on while the scan finds keys, and a count that denies them is made anew", async (t) => {
+  it("E41: goes on while the scan finds keys, and a count that denies them is logged and made anew", async (t) => {
     const { service } = member.node;
     const count = service.count.bind(service);
+    const errors = t.mock.method(member.server.config.logger, "error", () => {});
     let missing = 1_000;
     t.mock.method(service, "count", async (...asked: Parameters<typeof count>) => {
       if (asked[1]?.isAnew === true) missing = 0;
@@ -67,6 +68,10 @@ describe("a range that takes many reads", () => {
       key = page.more === true ? `${keysOf(page).at(-1)}\0` : undefined;
     }
     assert.deepEqual(counts, [2_000, 1_500, 1_000, 1_500, 1_000, 500]);
+    assert.deepEqual(
+      errors.mock.calls.map(({ arguments: [message] }) => /contradicts a scan.*bug/.test(`${message}`)),
+      [true],
+    );
   });
 
   it("E41: has more only if a key of its revision follows the thousands that came later", async () => {

@@ -133,7 +133,12 @@ export {
   readLastUndated,
   revisionsAround,
 } from "./core/history/revision-dates.ts";
-export { KeyCounts } from "./core/keys/key-counts.ts";
+export {
+  type Counted,
+  type CountedRange,
+  type CountQuery,
+  countKeys,
+} from "./core/keys/key-counts.ts";
 export {
   completeRecord,
   getRecord,

@@ -8,13 +8,13 @@ import {
   type Command,
   type CommandResult,
   completeRevision,
+  countKeys,
   DeletionInTheWay,
   decodeCommand,
   deletionIn,
   encodeSliced,
   GuardedReader,
   HistoryHash,
-  KeyCounts,
   type KeyRange,
   KNOWN_STATE_LEVEL,
   listRecords,
@@ -115,6 +115,11 @@ const anyStep: fc.Arbitrary<Command | number> = fc.oneof(
   }),
 );
 
+function countAt(state: StateReader, range: KeyRange, revision: number): number {
+  const unknown = { gaps: [range], known: 0, knownRevision: revision, growth: 0 };
+  return finishSteps(countKeys(state, { range, revision, stepKeys: 2, ...unknown })).count;
+}
+
 const keysAt = (state: StateReader, range: KeyRange, revision?: number) =>
   listRecords(state, { ...range, limit: 100, revision }).entries.map(({ key, record }) => [
     latin1(key),
@@ -127,7 +132,6 @@ test("K190, K191: slices give the answers, the reads and at last the state of a 
   const steps = fc.array(fc.tuple(anyStep, anyRange), { minLength: 30, maxLength: 70 });
   const property = fc.property(steps, (all) => {
     const [sliced, model] = [new SlicingState(), new SecuredState(KNOWN_STATE_LEVEL)];
-    const counts = new KeyCounts(sliced.state, 2);
     const results = new Map<number, CommandResult>();
     const start = [1n, 2n, 3n].map(
       (lease): Command => ({ kind: "grant-lease", lease, ttlMs: 5_000 }),
@@ -150,12 +154,12 @@ test("K190, K191: slices give the answers, the reads and at last the state of a 
       const [now, complete] = [model.state.counters.revision, completeRevision(sliced.state)];
       const before = keysAt(model.state, range, complete);
       assert.deepEqual(keysAt(stateBefore(sliced.state), range), before);
-      assert.equal(finishSteps(counts.count(range, complete)), before.length);
+      assert.equal(countAt(sliced.state, range, complete), before.length);
       const read = () => readTransaction(new GuardedReader(sliced.state), txn(countOf(range)));
       if (deletionIn(sliced.state, range)) assert.throws(read, DeletionInTheWay);
       else {
         assert.deepEqual(read(), readTransaction(model.state, txn(countOf(range))));
-        assert.equal(finishSteps(counts.count(range, now)), keysAt(model.state, range).length);
+        assert.equal(countAt(sliced.state, range, now), keysAt(model.state, range).length);
       }
     }
     sliced.finish();

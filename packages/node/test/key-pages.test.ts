@@ -1,7 +1,7 @@
 /** What a member answers from memory is what its database has. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { createSeededRng, encodeUtf8, nextInteger } from "@caucus/base";
+import { createSeededRng, encodeUtf8, nextInteger, setMemoryShare } from "@caucus/base";
 import { scaled } from "@caucus/base/testing";
 import {
   entriesOf,
@@ -12,6 +12,7 @@ import {
   THRESHOLDS,
 } from "@caucus/kv";
 import { KeyPages } from "../src/pages/key-pages.ts";
+import { Page } from "../src/pages/page.ts";
 import { PageTable } from "../src/pages/page-table.ts";
 import { RangeSizes } from "../src/pages/range-sizes.ts";
 import { readPage } from "../src/readers/list-pages.ts";
@@ -38,18 +39,22 @@ const plain = (value: unknown) =>
           : field,
   );
 
-function sceneOf(t: TestContext, limits: Partial<typeof THRESHOLDS.page> = {}) {
-  const real = THRESHOLDS.page;
-  THRESHOLDS.page = { ...real, ...limits };
-  t.after(() => Object.assign(THRESHOLDS, { page: real }));
+type Limits = Partial<typeof THRESHOLDS.page & { segmentKeys: number }>;
+
+function sceneOf(t: TestContext, { segmentKeys = THRESHOLDS.segmentKeys, ...limits }: Limits = {}) {
+  const real = { ...THRESHOLDS };
+  Object.assign(THRESHOLDS, { segmentKeys, page: { ...real.page, ...limits } });
+  t.after(() => Object.assign(THRESHOLDS, real));
   const data = new MemoryKeyValues();
   const { state } = data;
-  const reads = { scans: 0 };
+  const reads = { scans: 0, rows: 0 };
   const counted = {
     get: (key: Uint8Array) => state.get(key),
     scan(range: Parameters<typeof state.scan>[0]) {
       reads.scans++;
-      return state.scan(range);
+      const rows = state.scan(range);
+      reads.rows += rows.length;
+      return rows;
     },
   };
   const history = { id: 0, storeBytes: 0 };
@@ -61,6 +66,9 @@ function sceneOf(t: TestContext, limits: Partial<typeof THRESHOLDS.page> = {}) {
   const context = { pages, readers: new Readers(SLICES), slices: SLICES, state: counted as never };
   const list = async (range: KeyRange, limit: number, options = {}) =>
     await readPage(context, range, limit, options, { check() {}, guard: GUARD });
+  const longReads = new LongReads({ ...context, require: () => data } as never);
+  const count = async (range: KeyRange, revision = data.revision, isAnew = false) =>
+    await longReads.count(range, revision, { context: { check() {} }, guard: GUARD } as never, isAnew);
   const fill = (prefix: string, keys: number) => {
     for (let at = 0; at < keys; at++)
       data.apply({ kind: "put", key: keyOf(at, prefix), value: new Uint8Array(1_000) });
@@ -75,7 +83,7 @@ function sceneOf(t: TestContext, limits: Partial<typeof THRESHOLDS.page> = {}) {
     }
     return missed;
   };
-  return { data, fill, history, list, misses, pages, reads };
+  return { count, data, fill, history, list, misses, pages, reads };
 }
 
 function randomScene(t: TestContext, seed: number) {
@@ -86,6 +94,7 @@ function randomScene(t: TestContext, seed: number) {
   const scene = sceneOf(t, {
     keysMax: pick(1, 3, 16),
     bytesMax: pick(100, 5_000),
+    segmentKeys: pick(1, 3, 16),
     changesMax: pick(2, 8, 64),
     patchMax: { keys: pick(2, 64), bytes: pick(1_500, 100_000) },
     followEventsMax: pick(4, 64, 1_024),
@@ -152,15 +161,27 @@ async function compareList({ below, data, list, past, pick, range, reads }: Scen
   return reads.scans === before;
 }
 
-function compareCount({ data, pages, past, range }: Scene) {
-  const [keys, revision] = [range(), past() ?? data.revision];
-  const sizeOf = (span: KeyRange) =>
-    findPage(data.state, { ...span, limit: 1_000, revision }).found.length;
-  const { count, rest } = pages.count(keys, revision);
-  assert.equal(count + (rest ? sizeOf(rest) : 0), sizeOf(keys));
+/** Two counts at once, while keys change, are listed and are compacted between their steps. */
+async function compareCounts(scene: Scene) {
+  const { below, change, count, data, past, range } = scene;
+  const compare = async (keys: KeyRange, revision: number) => {
+    const { length } = findPage(data.state, { ...keys, limit: 1_000, revision }).found;
+    const found = await count(keys, revision).catch((error) => error);
+    if (found.code === "compacted") assert.ok(revision < data.historyStatus.oldestRevision);
+    else assert.equal(found, length);
+  };
+  const disturb = async () => {
+    for (let left = below(8); left > 0; left--) {
+      for (let wait = below(10); wait > 0; wait--) await undefined;
+      if (below(3) > 0) change();
+      else await compareList(scene);
+    }
+  };
+  const counts = [0, 1].map(() => compare(range(), past() ?? data.revision));
+  await Promise.all([...counts, disturb()]);
 }
 
-test("N360 N362: every list, count and transaction equals the one from the database", async (t) => {
+test("N360 N362 N363: every list, count and transaction equals the one from the database", async (t) => {
   let [hits, lists] = [0, 0];
   for (let seed = 0; seed < scaled(400); seed++) {
     await t.test(`seed ${seed}`, async (t) => {
@@ -169,7 +190,7 @@ test("N360 N362: every list, count and transaction equals the one from the datab
         const choice = scene.below(10);
         if (choice < 3) scene.change();
         else if (choice < 4) await compareTransaction(scene);
-        else if (choice < 5) compareCount(scene);
+        else if (choice < 5) await compareCounts(scene);
         else [hits, lists] = [hits + Number(await compareList(scene)), lists + 1];
         assert.ok(scene.pages.bytes <= scene.budgetBytes, `${scene.pages.bytes} bytes`);
       }
@@ -179,7 +200,7 @@ test("N360 N362: every list, count and transaction equals the one from the datab
 });
 
 test("N360: a range is read again from memory, also beside a writer and at an earlier revision", async (t) => {
-  const { data, fill, list, misses, pages, reads } = sceneOf(t);
+  const { count, data, fill, list, misses, pages, reads } = sceneOf(t);
   fill("k", 1_000);
   assert.equal(pages.bytes, 0);
   assert.deepEqual([await misses(under("k")), await misses(under("k"), 70)], [10, 0]);
@@ -190,7 +211,8 @@ test("N360: a range is read again from memory, also beside a writer and at an ea
   const before = reads.scans;
   const [old] = (await list(under("k"), 100, { revision })).entries;
   assert.deepEqual([old?.record.value.length, reads.scans], [1_000, before]);
-  assert.deepEqual(pages.count(under("k"), revision), { count: 1_000, rest: undefined });
+  const part = { from: keyOf(100), to: keyOf(600) };
+  assert.deepEqual([await count(part, revision), reads.scans], [500, before]);
 });
 
 test("N360: pages don't outlive the events that they have not followed", async (t) => {
@@ -377,4 +399,81 @@ test("N360: a read follows few events, even if each revision has many", async (t
   const notes = t.mock.method(PageTable.prototype, "note");
   assert.equal((await list(under("k"), 10)).entries.length, 3);
   assert.ok(notes.mock.callCount() <= 200, `${notes.mock.callCount()} events`);
+});
+
+test("N363: a count of a range that is in memory does not visit its pages", async (t) => {
+  const { count, data, fill, misses, reads } = sceneOf(t, { keysMax: 8 });
+  fill("k", 3_000);
+  await misses(under("k"), 500);
+  for (let at = 0; at < 3_000; at += 100)
+    data.apply({ kind: "put", key: keyOf(at), value: Uint8Array.of(7) });
+  await misses(under("k"), 500);
+  await count(under("k"));
+  const [visits, before] = [t.mock.method(Page.prototype, "count"), reads.scans];
+  assert.equal(await count(under("k")), 3_000);
+  assert.deepEqual([visits.mock.callCount(), reads.scans - before], [0, 0]);
+});
+
+test("N363: a count after a write scans only its edges, even with more segments than are kept", async (t) => {
+  const { count, data, fill, pages, reads } = sceneOf(t, { segmentKeys: 2, budgetBytes: 400_000 });
+  fill("k", 3_000);
+  assert.equal(await count(under("k")), 3_000);
+  assert.ok(pages.bytes <= 400_000 / 32, `${pages.bytes} bytes`);
+  data.apply({ kind: "delete", key: keyOf(1_000) });
+  const before = reads.rows;
+  assert.equal(await count({ from: keyOf(7), to: keyOf(2_901) }), 2_893);
+  assert.ok(reads.rows - before < 100, `${reads.rows - before} rows`);
+});
+
+test("N363: counts outlive the rows, also when the memory guard takes all of those", async (t) => {
+  const { count, data, fill, misses, pages, reads } = sceneOf(t);
+  fill("k", 2_000);
+  await misses(under("k"));
+  await count(under("k"));
+  t.after(() => setMemoryShare(1));
+  setMemoryShare(0);
+  pages.shrink();
+  assert.equal(await misses(under("k")), 20);
+  data.apply({ kind: "delete", key: keyOf(1_000) });
+  const before = reads.rows;
+  assert.deepEqual([await count(under("k")), reads.rows], [1_999, before]);
+  assert.equal(await count(under("k"), data.revision - 1), 2_000);
+});
+
+test("N363: a first count is kept and joined, although a writer is far ahead when it ends", async (t) => {
+  const { count, data, fill, reads } = sceneOf(t, { segmentKeys: 10, followEventsMax: 8, budgetBytes: 100_000 });
+  fill("k", 2_000);
+  const counting = count(under("k"));
+  for (let at = 0; at < 200; at++, await undefined)
+    data.apply({ kind: "put", key: keyAfter(keyOf((at * 770) % 2_000)), value: Uint8Array.of(1) });
+  assert.equal(await counting, 2_000);
+  const before = reads.rows;
+  assert.deepEqual([await count(under("k")), reads.rows], [2_200, before]);
+});
+
+test("N363: a crowd that counts one range scans it once", async (t) => {
+  const { count, fill, reads } = sceneOf(t);
+  fill("k", 2_000);
+  const counts = await Promise.all(Array.from({ length: 10 }, () => count(under("k"))));
+  assert.deepEqual([new Set(counts), reads.rows], [new Set([2_000]), 2_000]);
+});
+
+test("N363: a count that fails within the events leaves no half of them in later counts", async (t) => {
+  const { count, data, fill } = sceneOf(t);
+  fill("k", 1);
+  assert.equal(await count(under("k")), 1);
+  fill("k", 201);
+  const scan = t.mock.method(data.state, "scan");
+  scan.mock.mockImplementationOnce(() => assert.fail("the disk fails once"), 1);
+  await assert.rejects(count(under("k")), /the disk fails once/);
+  assert.equal(await count(under("k")), 201);
+});
+
+test("E41: a count that is made anew uses neither segments nor pages", async (t) => {
+  const { count, data, fill, misses, reads } = sceneOf(t);
+  fill("k", 100);
+  await count(under("k"));
+  await misses(under("k"));
+  const before = reads.rows;
+  assert.deepEqual([await count(under("k"), data.revision, true), reads.rows - before], [100, 100]);
 });

@@ -5,22 +5,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { createSeededRng, latin1, nextInteger } from "@caucus/base";
+import { createSeededRng, nextInteger } from "@caucus/base";
 import { eventually, needs } from "@caucus/base/testing";
-import { HistoryHash, readAppliedPosition } from "@caucus/kv";
+import { HistoryHash, type KeyRange, readAppliedPosition, THRESHOLDS } from "@caucus/kv";
 import { type OpenedStorage, openStorage } from "@caucus/storage";
 import { ClusterBuilder } from "../src/backup/cluster-builder.ts";
 import { KeyPages } from "../src/pages/key-pages.ts";
 import { openBackupSource } from "../src/readers/backup-pages.ts";
-import { COUNT_KEYS } from "../src/readers/count-keys.ts";
 import { HASH_HISTORY } from "../src/readers/hash-history.ts";
 import { readPage } from "../src/readers/list-pages.ts";
 import { GUARD, readList } from "../src/replica/state-reads.ts";
+import { LongReads } from "../src/requests/long-reads.ts";
 import { Readers } from "../src/runtime/readers.ts";
 import { MemoryKeyValues } from "../testing/index.ts";
 import { testContext } from "./test-context.ts";
 
 const KEYS = 600;
+const { segmentKeys } = THRESHOLDS;
 const keyOf = (at: number) => new TextEncoder().encode(`k/${1_000 + at}`);
 const check = () => {};
 const EVERYTHING = { from: new Uint8Array(0), to: undefined };
@@ -30,9 +31,10 @@ async function sceneOf(t: TestContext, storage: OpenedStorage, seed: number) {
   const below = (end: number) => nextInteger(rng, end);
   const state = storage.stateStore;
   const data = new MemoryKeyValues(state);
-  const { slices } = testContext({
+  const base = testContext({
     clock: { monotonicMs: () => performance.now(), wallMs: Date.now },
   });
+  const { slices } = base;
   const readers = new Readers(slices, storage.readers);
   const moves = t.mock.method(readers, "onThread").mock;
   await storage.readers?.start();
@@ -53,12 +55,18 @@ async function sceneOf(t: TestContext, storage: OpenedStorage, seed: number) {
   const moved = async () =>
     (await Promise.all(moves.calls.map(({ result }) => result))).filter(Boolean).length;
   const pages = new KeyPages(state, () => data);
-  return { below, change, data, moved, pages, put, range, readers, slices, state, storage };
+  const longReads = new LongReads({ ...base, pages, readers, state, require: () => data });
+  const count = async (keys: KeyRange, revision: number) =>
+    await longReads.count(keys, revision, { context: { check }, guard: GUARD } as never);
+  // So small that a count proves long, and moves to a thread.
+  THRESHOLDS.segmentKeys = 4;
+  t.after(() => Object.assign(THRESHOLDS, { segmentKeys }));
+  return { below, change, count, data, moved, pages, put, range, readers, slices, state, storage };
 }
 
 type Scene = Awaited<ReturnType<typeof sceneOf>>;
 
-/** Begins a list, a count and a hash. The list must be served; the others may be left to the main thread. */
+/** Begins a list, a count and a hash. The hash may be left to the main thread. */
 async function compareReads(scene: Scene): Promise<void> {
   const { below, data, readers, state } = scene;
   const { oldestRevision: oldest } = data.historyStatus;
@@ -76,7 +84,7 @@ async function compareReads(scene: Scene): Promise<void> {
     Promise.resolve(readPage(scene, range, limit, options, { check, guard: GUARD })).catch(
       (error) => error,
     ),
-    readers.onThread([COUNT_KEYS], { range, revision, history: 1 }, scope),
+    scene.count(range, revision).catch((error) => error),
     readers.onThread([HASH_HISTORY], span, scope),
   ]);
   if (page.code === "compacted")
@@ -84,15 +92,15 @@ async function compareReads(scene: Scene): Promise<void> {
   else if (past !== undefined || page.revision === revision)
     assert.deepEqual(page.entries, listed.entries);
   else assert.ok(page.revision > revision);
-  if (count !== undefined) assert.equal(count.result, counted);
+  if (count.code === "compacted") assert.ok(revision < data.historyStatus.oldestRevision);
+  else assert.equal(count, counted);
   if (hash !== undefined) assert.deepEqual({ kind: "done", hash: hash.result }, hashed);
 }
 
 /** Replaces the state by a copy of itself, as a snapshot of the leader does. */
-async function install({ state, storage }: Scene, meanwhile?: () => Promise<void>): Promise<void> {
+async function install({ state, storage }: Scene): Promise<void> {
   const builder = new ClusterBuilder(storage);
   await builder.put(state.scan({ ...EVERYTHING, limit: 1e6 }));
-  await meanwhile?.();
   await builder.install(readAppliedPosition(state));
 }
 
@@ -130,30 +138,6 @@ for (const engine of ["rocksdb", "lmdb"] as const) {
           await Promise.all([compareReads(scene), disturb()]);
         }
         assert.ok((await scene.moved()) > 30);
-      }),
-  );
-
-  test(
-    `S42: on ${engine}, a count of a state that is half dropped leaves nothing for later counts`,
-    needs(engine),
-    (t) =>
-      withScenes(t, [4], async (scene) => {
-        const { data, readers, state, storage } = scene;
-        scene.put(KEYS);
-        const { revision } = data;
-        const count = async () => {
-          await eventually("the database has all", () => storage.readers?.catchUp() ?? false);
-          const query = { range: EVERYTHING, revision, history: 1 };
-          return (await readers.onThread([COUNT_KEYS], query, { state, revision, check }))?.result;
-        };
-        // A reader that is late for an installation sees this: keys are gone, and the counters are not.
-        await install(scene, async () => {
-          const all = state.scan({ ...EVERYTHING, limit: 1e6 });
-          const rows = all.filter(({ key }) => /^k\/\d+$/.test(latin1(key.subarray(1))));
-          state.write(rows.slice(0, 50).map(({ key }) => ({ key, value: undefined })));
-          assert.equal(await count(), KEYS - 50);
-        });
-        assert.equal(await count(), KEYS);
       }),
   );
 }

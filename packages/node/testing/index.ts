@@ -9,6 +9,7 @@ export {
   readMemory,
   readPromise,
 } from "../src/membership/join/intention.ts";
+export { KeyPages } from "../src/pages/key-pages.ts";
 export { HANGING_DISK_MS } from "../src/replica/node-status.ts";
 export type { NodeRpc, NodeRpcOptions, NodeTransport } from "../src/runtime/node-rpc.ts";
 export type { GossipRuntime, Runtime } from "../src/runtime/runtime.ts";

@@ -1,11 +1,11 @@
 /** Compares counts, lists of the past and the index of events with the plain way, on real engines. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finishSteps } from "@caucus/base";
+import type { Steps } from "@caucus/base";
 import { needs } from "@caucus/base/testing";
 import * as kv from "@caucus/kv";
-import { EventIndex, isInside, KeyCounts } from "@caucus/kv";
-import { type EngineName, openMemoryStorage, openStorage } from "@caucus/storage";
+import { EventIndex, isInside } from "@caucus/kv";
+import { type EngineName, openStorage } from "@caucus/storage";
 import * as fc from "fast-check";
 import { ENGINES, settled, stateStoreAccess } from "./harness.ts";
 import { inDirectory } from "./with-storage.ts";
@@ -88,6 +88,21 @@ function checkPast(store: kv.StateStore, index: EventIndex, range: kv.KeyRange, 
   return expected.length;
 }
 
+/** The keys from "b" up to "c" are known if the range has them all, and the others are scanned. */
+function countOf(store: kv.StateStore, range: kv.KeyRange, revision: number, stepKeys: number) {
+  const [from, to] = [Uint8Array.of(0x62), Uint8Array.of(0x63)];
+  const knownRevision = kv.currentRevision(store);
+  const query = { range, revision, stepKeys, knownRevision, growth: undefined };
+  if (!isInside(range, from) || !isInside(range, to))
+    return kv.countKeys(store, { ...query, gaps: [range], known: 0 });
+  const known = plainList(store, { from, to }, knownRevision).length;
+  const gaps = [
+    { from: range.from, to: from },
+    { from: to, to: range.to },
+  ];
+  return kv.countKeys(store, { ...query, gaps, known });
+}
+
 function indexOf(store: kv.StateStore, size: number) {
   return new EventIndex(store, { segmentEvents: 2 * size, narrowRows: 20, bytesMax: size ** 6 });
 }
@@ -107,15 +122,15 @@ async function check(engine: EngineName, directory: string): Promise<void> {
   const property = fc.property(fc.integer({ min: 1, max: 5 }), actions, async (size, all) => {
     await install([]);
     raise(access.store);
-    let [counts, index] = [new KeyCounts(access.store, size), indexOf(access.store, size)];
-    const begun = new Set<{ steps: Generator<number, number>; revision: number; found: number }>();
+    let index = indexOf(access.store, size);
+    const begun = new Set<{ steps: Steps<kv.Counted>; revision: number; found: number }>();
     const step = (times: number): void => {
       for (const count of begun) {
         if (kv.revisionProblem(access.store, count.revision) !== undefined) begun.delete(count);
         for (let left = times; left > 0 && begun.has(count); left--) {
           const { done, value } = count.steps.next();
           if (done !== true) continue;
-          assert.equal(value, count.found);
+          assert.equal(value.count, count.found);
           begun.delete(count);
           compared++;
         }
@@ -136,7 +151,7 @@ async function check(engine: EngineName, directory: string): Promise<void> {
         const revision = now - Math.max(0, action.back - 4);
         if (kv.revisionProblem(store, revision) !== undefined) continue;
         const found = checkPast(store, index, action.range, revision);
-        begun.add({ steps: counts.count(action.range, revision), revision, found });
+        begun.add({ steps: countOf(store, action.range, revision, size), revision, found });
       } else if (action.kind === "step") step(action.times);
       else if (action.kind === "flush") await access.flush();
       else if (action.kind === "snapshot") await install(store.scan({ ...EVERYTHING, limit: 1e6 }));
@@ -145,7 +160,7 @@ async function check(engine: EngineName, directory: string): Promise<void> {
         await storage.close();
         storage = await open();
         access = stateStoreAccess(storage);
-        [counts, index] = [new KeyCounts(access.store, size), indexOf(access.store, size)];
+        index = indexOf(access.store, size);
         begun.clear();
       }
     }
@@ -166,36 +181,3 @@ for (const engine of ENGINES) {
     () => inDirectory((directory) => check(engine, directory)),
   );
 }
-
-test("K126: a count after a write reads only its edges, even with more segments than are kept", (t) => {
-  const store = openMemoryStorage({ label: 1 }).stateStore;
-  const keyOf = (number: number) => new Uint8Array(Buffer.from(`${100_000 + number}`));
-  raise(store);
-  for (let first = 0; first < 17_000; first += 1_000)
-    putAll(
-      store,
-      Array.from({ length: 1_000 }, (_, at) => keyOf(first + at)),
-    );
-  const counts = new KeyCounts(store, 1);
-  const count = (range: kv.KeyRange) => finishSteps(counts.count(range, kv.currentRevision(store)));
-  assert.equal(count(EVERYTHING), 17_000);
-  apply(store, { kind: "delete", key: keyOf(5_000) });
-  const scan = t.mock.method(store, "scan");
-  assert.equal(count({ from: keyOf(7), to: keyOf(16_501) }), 16_493);
-  assert.ok(scan.mock.callCount() < 10, `${scan.mock.callCount()} scans`);
-});
-
-test("K126: a count that fails within the events leaves no half of them in later counts", (t) => {
-  const store = openMemoryStorage({ label: 1 }).stateStore;
-  const keyOf = (number: number) => new Uint8Array(Buffer.from(`${1_000 + number}`));
-  raise(store);
-  putAll(store, [keyOf(0)]);
-  const counts = new KeyCounts(store);
-  const count = () => finishSteps(counts.count(EVERYTHING, kv.currentRevision(store)));
-  assert.equal(count(), 1);
-  for (let number = 1; number <= 200; number++) putAll(store, [keyOf(number)]);
-  const scan = t.mock.method(store, "scan");
-  scan.mock.mockImplementationOnce(() => assert.fail("the disk fails once"), 1);
-  assert.throws(count, /the disk fails once/);
-  assert.equal(count(), 201);
-});

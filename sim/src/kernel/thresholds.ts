@@ -16,7 +16,7 @@ export function lowThresholds(seed: number): Thresholds {
     batchWorkBytesMax: dice.pick([2_000, REAL_THRESHOLDS.batchWorkBytesMax]),
     recentRevisionsMax: dice.pick([0, 1, 4]),
     nearRevisionsMax: dice.pick([0, 2]),
-    keySegmentsMax: dice.pick([2, 8]),
+    segmentKeys: dice.pick([1, 3]),
     hashStepRecordsMax: dice.pick([2, 50]),
     eventIndex: {
       segmentEvents: dice.pick([2, 4, 16]),
@@ -45,11 +45,13 @@ export function lowThresholds(seed: number): Thresholds {
   };
 }
 
-/** One seed in five has low thresholds from its start. All have tiny slices, pages and batches of events. */
+/** One seed in five has low thresholds from its start. All have tiny slices, pages, segments and batches. */
 export function thresholdsOf(seed: number): Thresholds {
   const low = lowThresholds(seed);
-  const { page, sliceKeys, unslicedKeysMax, watch } = low;
-  return seed % 5 === 0 ? low : { ...REAL_THRESHOLDS, page, sliceKeys, unslicedKeysMax, watch };
+  const { page, segmentKeys, sliceKeys, unslicedKeysMax, watch } = low;
+  return seed % 5 === 0
+    ? low
+    : { ...REAL_THRESHOLDS, page, segmentKeys, sliceKeys, unslicedKeysMax, watch };
 }
 
 /** Sets the thresholds of this process. Returns the function that restores the former ones. */

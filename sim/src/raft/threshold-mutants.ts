@@ -20,7 +20,7 @@ const PAST_LISTS: readonly Mutant[] = [
   ),
 ];
 
-/** K126, K138. */
+/** K138, N363. */
 const INDEXES: readonly Mutant[] = [
   mutant("narrow range jumps over a deletion", kv("core/history/next-change", "note(ended);", "")),
   mutant(
@@ -33,7 +33,7 @@ const INDEXES: readonly Mutant[] = [
   ),
   mutant(
     "counted segments miss deletions",
-    kv("core/keys/key-segments", "count + by", "count + Math.max(0, by)"),
+    node("pages/segments", "segment.count += growth;", "segment.count += Math.max(0, growth);"),
   ),
 ];
 

@@ -19,8 +19,8 @@ export interface Thresholds {
   recentRevisionsMax: number;
   /** A watch that is at most so many revisions behind reads all events, and does not ask the index. */
   nearRevisionsMax: number;
-  /** K126: counted segments are joined beyond this number, or earlier if memory is short. */
-  keySegmentsMax: number;
+  /** N363: the keys of a newly counted segment. */
+  segmentKeys: number;
   /** Maximum number of records in one step of a hash of the history. */
   hashStepRecordsMax: number;
   /** K190: a node asks for slices if a range has more keys than this. The entry carries the number. */
@@ -83,7 +83,7 @@ export const THRESHOLDS: Thresholds = {
   batchWorkBytesMax: 16 * 1_024 * 1_024,
   recentRevisionsMax: 128,
   nearRevisionsMax: 32,
-  keySegmentsMax: 16_384,
+  segmentKeys: 512,
   hashStepRecordsMax: 500,
   unslicedKeysMax: 1_000,
   sliceKeys: 250,

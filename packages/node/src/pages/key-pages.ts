@@ -1,9 +1,11 @@
 /**
- * N360: keeps the ranges that are read in memory, in the bytes that were asked for. No write does anything for it:
- * a read first follows the events since the last one (docs/design/pages.md).
+ * N360: keeps the ranges that are read in memory, in the bytes that were asked for, and their counts. No write does
+ * anything for it: a read first follows the events since the last one (docs/design/pages.md).
  */
 import { END_TEXT, guarded, latin1, MEMORY, partitionPoint } from "@caucus/base";
 import {
+  type CountedRange,
+  type CountQuery,
   completeRecord,
   type EventPlace,
   eventsFrom,
@@ -18,10 +20,11 @@ import {
   withoutValue,
 } from "@caucus/kv";
 import type { RowFormat } from "../runtime/page-format.ts";
-import { type Change, changeBytes, cutOf, keyOf, type Page, type Span, spanOf } from "./page.ts";
+import { type Change, changeBytes, cutOf, growthOf, keyOf, type Page, type Span, spanOf } from "./page.ts";
 import { PageTable } from "./page-table.ts";
 import { RangeSizes } from "./range-sizes.ts";
 import { type Cut, keyAt, type Rows, rowsOf } from "./rows.ts";
+import { Segments } from "./segments.ts";
 
 /** The bytes in which records are wanted. Each form has pages of its own. */
 export interface Form {
@@ -64,6 +67,12 @@ export type Keep = (rows: Rows, revision: number, next: Uint8Array | undefined) 
 const SCATTERED_PAGES_MAX = 64;
 /** The recent changes get this fraction of the budget. */
 const RECENT_SHARE: number = 1 / 64;
+/** The segments get this fraction. The memory guard leaves it, because a scan for each count would take more. */
+const SEGMENTS_SHARE: number = 1 / 32;
+/** The edges of a count have about the keys of a segment, and come from pages if so many cover them. */
+const EDGE_PAGES_MAX = 32;
+/** Following an event costs about as much as loading one key again, or as counting so many. */
+const COUNTED_KEYS_PER_EVENT = 2;
 /** Probation counts as full from this share of the budget on. In a large store, most first reads are scans. */
 const FULL_SHARE = { usual: 0.45, inLargeStore: 0.125 };
 /** A store is large if its files have so many budgets. */
@@ -78,6 +87,7 @@ export class KeyPages {
   /** Undefined while probation is too small for that to matter. */
   #store: { isLarge: boolean } | undefined;
   #table = new PageTable();
+  #segments = new Segments();
   #sizes = new RangeSizes();
   /** The history, and the last open deletion, that the pages have seen. */
   #owner: unknown;
@@ -99,7 +109,7 @@ export class KeyPages {
   }
 
   get bytes(): number {
-    return this.#table.bytes + this.#recentBytes;
+    return this.#table.bytes + this.#segments.bytes + this.#recentBytes;
   }
 
   /** Undefined if the database must be read. Check `revisionProblem` and `checkPassed` first. */
@@ -139,30 +149,65 @@ export class KeyPages {
       if (!this.#table.isProven(page)) this.#table.drop(page);
   }
 
-  /** Counts the keys from the start of the range for as far as pages reach. `rest` is what they leave. */
-  count(
-    range: KeyRange,
-    revision: number,
-  ): { readonly count: number; readonly rest: KeyRange | undefined } {
+  /**
+   * N363: what memory knows of a count, and what it leaves to the database. Undefined until the events have been
+   * followed, which each call takes further. Check `revisionProblem` and `checkPassed` first.
+   */
+  count(range: KeyRange, revision: number): CountQuery | undefined {
+    if (!this.catchUp()) return undefined;
     const span = spanOf(range);
-    let [count, reached] = [0, span.from];
-    for (const form of this.#follow() ? this.#table.forms : []) {
-      for (const page of this.#table.within(form, { from: reached, to: span.to })) {
-        if (page.from > reached || page.since > revision) break;
-        count += page.count({ from: reached, to: span.to }, revision);
-        reached = page.to;
-      }
+    const sum = this.#segments.sum(span);
+    let known = sum.count;
+    const gaps: KeyRange[] = [];
+    for (const gap of sum.gaps) {
+      const isEdge = gap.from === span.from || gap.to === span.to;
+      const count = isEdge ? this.#countRows(gap) : undefined;
+      if (count !== undefined) known += count;
+      else gaps.push({ from: keyOf(gap.from), to: gap.to === span.to ? range.to : keyOf(gap.to) });
     }
+    const growth = revision < this.#recentSince ? undefined : growthOf(this.#recent, revision, span);
+    const [knownRevision, stepKeys] = [this.#followed.revision - 1, THRESHOLDS.segmentKeys];
+    return { range, revision, gaps, known, knownRevision, growth, stepKeys };
+  }
+
+  /** Keeps what a count has scanned in the present history. The budget holds again once `catchUp` returns true. */
+  keepCounts(counted: readonly CountedRange[]): void {
+    const timely = counted.filter(({ revision }) => revision >= this.#recentSince);
+    if (timely[0] !== undefined) this.#segments.add(timely, this.#recentAfter(timely[0].revision));
+  }
+
+  /** Takes one step towards the latest revision, and says whether the pages have reached it. */
+  catchUp(): boolean {
+    const isCurrent = this.#follow();
     this.shrink();
-    return { count, rest: reached < span.to ? { from: keyOf(reached), to: range.to } : undefined };
+    return isCurrent;
   }
 
   clear(): void {
     const { deletion, revision } = readCounters(this.#state);
     [this.#table, this.#sizes] = [new PageTable(), new RangeSizes()];
+    this.#segments = new Segments();
     [this.#owner, this.#deletion] = [this.#history(), deletion?.revision ?? 0];
     this.#followed = { revision: revision + 1, part: 0 };
     [this.#recent, this.#recentSince, this.#recentBytes, this.#backlog] = [[], revision, 0, 0];
+  }
+
+  /** Undefined unless a few pages of one form cover the span. */
+  #countRows(span: Span): number | undefined {
+    for (const form of this.#table.forms) {
+      for (let [count, from, left] = [0, span.from, EDGE_PAGES_MAX]; left > 0; left--) {
+        const page = this.#table.around(form, from);
+        if (page === undefined) break;
+        count += page.count(span);
+        if (page.to >= span.to) return count;
+        from = page.to;
+      }
+    }
+    return undefined;
+  }
+
+  #recentAfter(revision: number): readonly Change[] {
+    return this.#recent.slice(partitionPoint(this.#recent, (change) => change.revision <= revision));
   }
 
   #isProbationFull(): boolean {
@@ -256,14 +301,11 @@ export class KeyPages {
     const joined = overlapped.length > SCATTERED_PAGES_MAX ? overlapped.slice(1, -1) : [];
     const isProven = isKnown || joined.some((page) => this.#table.isProven(page));
     this.#table.dropAdjacent(form, joined);
-    const changes = this.#recent.slice(
-      partitionPoint(this.#recent, (change) => change.revision <= revision),
-    );
     const loaded = {
       rows,
       revision,
       since: revision,
-      changes: changes.filter(({ key }) => key >= span.from && key < span.to),
+      changes: this.#recentAfter(revision).filter(({ key }) => key >= span.from && key < span.to),
     };
     let { from } = span;
     for (const page of this.#table.within(form, span)) {
@@ -277,7 +319,6 @@ export class KeyPages {
     this.#table.add(form, { from, to: span.to }, loaded, isProven);
   }
 
-  /** Takes one step towards the latest revision, and says whether the pages have reached it. */
   #follow(): boolean {
     const counters = readCounters(this.#state);
     const { deletion, revision } = counters;
@@ -288,9 +329,8 @@ export class KeyPages {
       this.#owner !== this.#history() ||
       (deletion !== undefined && deletion.revision !== this.#deletion) ||
       this.#followed.revision <= oldestRevision(counters);
-    // Loading a key again costs about as much as following an event.
-    if (isLost || behind + this.#backlog > Math.max(followEventsMax, this.#table.keys))
-      this.clear();
+    const worthEvents = this.#table.keys + this.#segments.keys / COUNTED_KEYS_PER_EVENT;
+    if (isLost || behind + this.#backlog > Math.max(followEventsMax, worthEvents)) this.clear();
     if (this.#followed.revision <= revision) {
       let left = followEventsMax;
       for (const part of eventsFrom(this.#state, this.#followed)) {
@@ -311,6 +351,7 @@ export class KeyPages {
 
   #note(change: Change): void {
     this.#table.note(change);
+    this.#segments.note(change);
     this.#recent.push(change);
     this.#recentBytes += changeBytes(change);
     if (this.#recentBytes <= RECENT_SHARE * budgetBytes()) return;
@@ -321,7 +362,9 @@ export class KeyPages {
   }
 
   shrink(): void {
-    this.#table.shrinkTo(budgetBytes() * (1 - RECENT_SHARE));
+    const segmentsBytes = SEGMENTS_SHARE * (THRESHOLDS.page.budgetBytes ?? MEMORY.pages);
+    this.#segments.shrinkTo(segmentsBytes, this.#followed.revision - 1);
+    this.#table.shrinkTo(budgetBytes() * (1 - RECENT_SHARE) - this.#segments.bytes);
   }
 }
 

@@ -35,6 +35,17 @@ export function changeBytes({ key }: Change): number {
   return CHANGE_BYTES + key.length;
 }
 
+/** How many keys the span has gained by those changes that came after `since`. */
+export function growthOf(changes: readonly Change[], since: number, { from, to }: Span): number {
+  let sum = 0;
+  for (let at = changes.length - 1; at >= 0; at--) {
+    const { growth, key, revision } = changes[at] as Change;
+    if (revision <= since) break;
+    if (growth !== 0 && key >= from && key < to) sum += growth;
+  }
+  return sum;
+}
+
 /** What is known of rows that become pages; see {@link Page}. */
 export interface Loaded {
   readonly rows: Rows;
@@ -77,13 +88,10 @@ export class Page implements Span, Loaded {
     return this.changes.filter((change) => change.revision > low && change.revision <= high);
   }
 
-  /** The number of keys that the part of `span` in this page has at `revision`. */
-  count({ from, to }: Span, revision: number): number {
-    const { end, start } = cutOf(this.rows, { from, to });
-    let count = end - start;
-    for (const { growth, key } of this.changesUntil(revision))
-      if (key >= from && key < to) count += revision > this.revision ? growth : -growth;
-    return count;
+  /** The number of keys that the part of the span in this page has after all its changes. */
+  count(span: Span): number {
+    const { end, start } = cutOf(this.rows, span);
+    return end - start + growthOf(this.changes, this.revision, span);
   }
 
   /** The rows, with `newer` in place of the `changed` keys. Both are in order, and `newer` lacks deleted keys. */

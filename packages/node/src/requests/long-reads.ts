@@ -6,6 +6,7 @@
 import { CaucusError, type Steps, takeSteps } from "@caucus/base";
 import {
   type CommandResult,
+  type CountQuery,
   checkPassed,
   type KeyRange,
   readAppliedPosition,
@@ -13,6 +14,7 @@ import {
   type StateSnapshot,
 } from "@caucus/kv";
 import type { KeyPages } from "../pages/key-pages.ts";
+import { spanOf } from "../pages/page.ts";
 import { COUNT_KEYS } from "../readers/count-keys.ts";
 import { checkRevision } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
@@ -36,8 +38,8 @@ export class LongReads {
   readonly #parts: LongReadsParts;
   /** Admission limits the requests that wait here. */
   readonly #reads = new OneAtATime();
-  #member: object | undefined;
-  #history = 0;
+  /** The counts that are scanning, by their range. */
+  readonly #scans = new Map<string, Promise<unknown>>();
 
   constructor(parts: LongReadsParts) {
     this.#parts = parts;
@@ -61,28 +63,65 @@ export class LongReads {
 
   /** @throws CaucusError `compacted`, `future_revision` or `unavailable` */
   count(
-    whole: KeyRange,
+    range: KeyRange,
     revision: number,
     { context, guard }: QueryScope,
     isAnew = false,
   ): number | Promise<number> {
-    const { pages, readers, require, state } = this.#parts;
+    const { pages, require, state } = this.#parts;
     checkRevision(guard(state), revision);
-    checkPassed(guard(state), whole, revision);
+    checkPassed(guard(state), range, revision);
     const member = require();
-    if (member !== this.#member || isAnew) this.#history++;
-    this.#member = member;
     if (isAnew) pages.clear();
-    const { count, rest: range } = pages.count(whole, revision);
-    if (range === undefined) return count;
-    const check = (): void => {
+    const query = pages.count(range, revision);
+    if (query?.gaps.length === 0 && query.growth !== undefined) return query.known - query.growth;
+    return this.#countStored(range, revision, query, () => {
       context.check();
       if (require() !== member) throw new CaucusError("unavailable", "the count was given up");
-    };
-    const query = { range, revision, history: this.#history };
-    return readers
-      .run(COUNT_KEYS, query, { state, revision, range, check })
-      .then((rest) => count + rest);
+    });
+  }
+
+  async #countStored(
+    range: KeyRange,
+    revision: number,
+    first: CountQuery | undefined,
+    check: () => void,
+  ): Promise<number> {
+    const ask = (): CountQuery | undefined => this.#parts.pages.count(range, revision);
+    let query = first ?? (await this.#until(ask, check));
+    if (query.gaps.length === 0) return this.#scan(query, check);
+    const { from, to } = spanOf(range);
+    const name = `${from.length} ${from}${to}`;
+    // A crowd that counts one range scans it once.
+    const earlier = this.#scans.get(name);
+    if (earlier !== undefined) {
+      await earlier.catch(() => undefined);
+      query = await this.#until(ask, check);
+    }
+    const scan = this.#scan(query, check).finally(() => this.#scans.delete(name));
+    this.#scans.set(name, scan);
+    return scan;
+  }
+
+  async #scan(query: CountQuery, check: () => void): Promise<number> {
+    const { pages, readers, state } = this.#parts;
+    const scope = { state, revision: query.knownRevision, range: query.range, check };
+    const { count, segments } = await readers.run(COUNT_KEYS, query, scope);
+    check();
+    pages.keepCounts(segments);
+    if (!pages.catchUp()) await this.#until(() => pages.catchUp(), check);
+    return count;
+  }
+
+  /** Takes each step in a slice of its own. */
+  async #until<Result>(step: () => Result | false | undefined, check: () => void): Promise<Result> {
+    for (;;) {
+      const result = await this.#parts.slices.call("long", () => {
+        check();
+        return step();
+      });
+      if (result) return result;
+    }
   }
 
   async #readSnapshot(

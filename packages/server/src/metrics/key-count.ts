@@ -9,7 +9,7 @@ const REST_FACTOR = 100;
 const REST_MS_MAX = 300_000;
 
 /**
- * Returns the reader of the number of keys, which has no sample before the first count. K126 updates a count
+ * Returns the reader of the number of keys, which has no sample before the first count. N363 updates a count
  * from the events since the last one, but scans again after very many writes. So counts have pauses between them.
  */
 export function keyCounter(service: Pick<KeyValues, "count">): () => Promise<Sample[]> {

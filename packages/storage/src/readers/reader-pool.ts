@@ -68,7 +68,7 @@ export class ReaderPool implements ReaderThreads {
     const job = ++this.#lastJob;
     let start: JobStart | undefined = given;
     let [isOpen, isFinished] = [true, false];
-    /** S42: that of the first step. Later steps may use what other jobs have remembered of it. */
+    /** S42: that of the first step. */
     let firstGeneration: number | undefined;
     reader.openJobs++;
     return {

@@ -30,7 +30,7 @@ export class StepState {
   /** The writes that a snapshot may have or lack. */
   #pending: WriteNotice[] = [];
   #scans: StateScans = this.#newScans();
-  #jobState: JobState = this.#newJobState();
+  readonly #jobState: JobState = this.#newJobState();
   #generation = 0;
   #written = 0;
   #opened: SnapshotCursor | undefined;
@@ -44,15 +44,11 @@ export class StepState {
     });
   }
 
-  /**
-   * S42: turns to a generation, and returns what its jobs read. A late step can find its generation half
-   * dropped. So each generation has its own object, and what tasks remember by that object ends with it.
-   */
+  /** S42: turns to a generation, and returns what its jobs read. */
   enter(generation: number): JobState {
     if (generation !== this.#generation) {
       this.#generation = generation;
       this.#scans = this.#newScans();
-      this.#jobState = this.#newJobState();
     }
     return this.#jobState;
   }

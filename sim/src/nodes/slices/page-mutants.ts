@@ -14,7 +14,7 @@ export const PAGE_MUTANTS: readonly Mutant[] = [
   mutant("pages: older rows miss the later changes", node(PAGES, "this.#recent.push(change);", "")),
   mutant(
     "pages: rows from before the recent changes are kept",
-    node(PAGES, "revision < this.#recentSince", "false"),
+    node(PAGES, "|| revision < this.#recentSince", ""),
   ),
   mutant(
     "pages: they answer for a revision before their own",
@@ -26,7 +26,11 @@ export const PAGE_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "pages: a count misses new keys",
-    node("pages/page", "revision > this.revision ? growth : -growth", "0"),
+    node("pages/page", "growthOf(this.changes, this.revision, span)", "0"),
+  ),
+  mutant(
+    "pages: a count of the past ignores the recent changes",
+    node(PAGES, "growthOf(this.#recent, revision, span)", "0"),
   ),
   mutant("pages: a list ends where they do", node(PAGES, "stored && isFull(nextBytes)", "stored")),
 ];

@@ -1,8 +1,8 @@
 import { encodeUtf8, finishSteps } from "@caucus/base";
 import {
+  countKeys,
   EventIndex,
   isInside,
-  KeyCounts,
   type KeyRange,
   type RevisionEvents,
   readEvents,
@@ -10,6 +10,7 @@ import {
   STATE_LEVEL,
   type StateReader,
 } from "@caucus/kv";
+import { KeyPages } from "@caucus/node/testing";
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import type { ReferenceState } from "../reference-state.ts";
@@ -32,16 +33,15 @@ const SLICED_RANGES = [
   ["r/m2", "r/m3"],
   ["r/m", "r/n"],
 ] as const;
-/** So small that a few keys fill several segments, and a few events several answers. */
-const SEGMENT_KEYS = 2;
+/** So small that a few events fill several answers. */
 const FOUND_PARTS_MAX = 2;
 
 /**
- * K126, K138: remembered counts and the index of events find what reading everything would. As on a real
+ * K126, K138, N363: remembered counts and the index of events find what reading everything would. As on a real
  * node, both last as long as the process, through compactions and snapshots.
  */
 export function indexesAgree(report: Report, reference: ReferenceState): RaftChecker {
-  const kept = new WeakMap<StateReader, readonly [KeyCounts, EventIndex]>();
+  const kept = new WeakMap<StateReader, readonly [KeyPages, EventIndex]>();
   let inspections = 0;
   let hasSlices = false;
 
@@ -55,17 +55,20 @@ export function indexesAgree(report: Report, reference: ReferenceState): RaftChe
     const latest =
       open && isAhead(open, from, to) ? open.revision - 1 : reference.countersAt(index).revision;
     if (span.oldest > latest) return;
-    const [counts, events] = kept.get(state) ?? [
-      new KeyCounts(state, SEGMENT_KEYS),
+    const [pages, events] = kept.get(state) ?? [
+      new KeyPages(state, () => state),
       new EventIndex(state),
     ];
-    kept.set(state, [counts, events]);
+    kept.set(state, [pages, events]);
     const range = { from: encodeUtf8(from), to: encodeUtf8(to) };
     const where = `on node ${node.label} at entry ${index}, the range from ${from} to ${to}`;
 
     const keys = [...(reference.recordsAt(span.oldest)?.keys() ?? [])];
     const { length } = keys.filter((key) => key >= from && key < to);
-    const count = finishSteps(counts.count(range, span.oldest));
+    let query = pages.count(range, span.oldest);
+    while (query === undefined) query = pages.count(range, span.oldest);
+    const { count, segments } = finishSteps(countKeys(state, query));
+    pages.keepCounts(segments);
     if (count !== length)
       report(`${where} counts ${count} keys at revision ${span.oldest}, not ${length}`);
 

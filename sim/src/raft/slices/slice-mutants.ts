@@ -70,11 +70,11 @@ const READERS: readonly Mutant[] = [
   ),
   mutant(
     "slices: counted segments miss later ones",
-    kv("core/keys/key-counts", "deletion !== this.#deletion ||", ""),
+    node("pages/key-pages", "deletion.revision !== this.#deletion", "false"),
   ),
   mutant(
     "slices: a count trusts incomplete events",
-    kv("core/keys/key-counts", "deletion && isWithinReach(deletion, range)", "false"),
+    kv("core/keys/key-counts", "deletion !== undefined && isWithinReach(deletion, range)", "false"),
   ),
   mutant(
     "slices: the event index spans those to come",

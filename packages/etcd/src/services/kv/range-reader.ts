@@ -202,6 +202,10 @@ export class RangeReader {
     let count = this.#counts.get(nameOf(from)) ?? (await countAll(false));
     if (count <= taken) {
       // The scan has found a further key, so nothing that is remembered of counts can be trusted.
+      this.#parts.server.config.logger.error(
+        "a count of keys contradicts a scan, and is made again; please report this bug",
+        { revision: list.revision, count, scanned: taken + 1 },
+      );
       this.#counts.clear();
       count = await countAll(true);
     }

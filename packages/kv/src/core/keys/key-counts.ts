@@ -1,10 +1,9 @@
 /**
- * K126: counts the keys of a range without visiting them again. A count remembers how many keys it has
- * met in each segment, and the next one brings those numbers up to date from the events in between. So
- * neither a start nor a write does anything for it (docs/design/state.md).
+ * K126: counts what the caller does not know of a range. It remembers nothing, so any thread can do it
+ * (docs/design/pages.md#counts).
  */
 
-import type { Steps } from "@caucus/base";
+import { partitionPoint, type Steps } from "@caucus/base";
 import { dataBounds, eventsKey, parseEventsKey, userKey } from "../../model/key-layout.ts";
 import { compareBytes, isInside, type KeyRange, keyAfter } from "../../model/key-range.ts";
 import {
@@ -15,8 +14,7 @@ import {
 } from "../../model/state-store.ts";
 import { visitGrowth } from "../../wire/record-codec.ts";
 import { isWithinReach, openDeletion } from "../deletions/open-deletion.ts";
-import { type EventPlace, eventRows, revisionProblem } from "../history/history.ts";
-import { KeySegments } from "./key-segments.ts";
+import { type EventPlace, eventRows } from "../history/history.ts";
 import { currentRevision, listRecords } from "./query.ts";
 
 /** Records that were written below state level 3 have up to 1 MiB, so scans read few at once. */
@@ -24,157 +22,128 @@ const SCAN_ROWS = 64;
 /** Reading so many bytes of events costs about as much as counting a key. */
 const STEP_BYTES_PER_KEY = 400;
 
-/** The keys from `from` up to the next of these were counted as they were at `revision`. */
-interface CountedPart {
-  readonly from: Uint8Array;
+export interface CountQuery {
+  readonly range: KeyRange;
+  readonly revision: number;
+  /** The parts of the range that must be scanned, in order. */
+  readonly gaps: readonly KeyRange[];
+  /** The number of the other keys at `knownRevision`, which is not before `revision`. */
+  readonly known: number;
+  readonly knownRevision: number;
+  /** How many more keys the range had then than at `revision`. Undefined if the events must tell. */
+  readonly growth: number | undefined;
+  /** The size of a segment, and about the number of keys or events that a step looks at. */
+  readonly stepKeys: number;
+}
+
+export interface CountedRange extends KeyRange {
+  readonly count: number;
   readonly revision: number;
 }
 
-export class KeyCounts {
-  readonly #state: StateReader;
-  readonly #stepKeys: number;
-  #segments = new KeySegments();
-  /** The segments include all events before this place. */
-  #followed: EventPlace = { revision: 0, part: 0 };
-  /** The revision of the last deletion that a count has found open. */
-  #deletion = 0;
+export interface Counted {
+  readonly count: number;
+  /** What the scans have found, in order. */
+  readonly segments: readonly CountedRange[];
+}
 
-  /**
-   * `state` may change in any way that continues its history. `stepKeys` is the size of a new segment,
-   * and about the number of keys or events that a step looks at.
-   */
-  constructor(state: StateReader, stepKeys = 512) {
-    this.#state = state;
-    this.#stepKeys = stepKeys;
-  }
-
-  /** The state may change between the steps. Check `revisionProblem` before each one. */
-  *count(range: KeyRange, revision: number): Steps<number> {
-    const parts: CountedPart[] = [];
-    let count = 0;
-    for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
-      const now = currentRevision(this.#state);
-      const deletion = openDeletion(this.#state);
-      // Its events are incomplete, so they can't correct a count.
-      if (deletion && isWithinReach(deletion, range)) return yield* this.#list(range, revision);
-      if (parts.at(-1)?.revision !== now) parts.push({ from, revision: now });
-      const step = this.#countFrom(from, range.to, this.#follow(now, deletion?.revision));
-      count += step.count;
-      from = step.next;
-      if (from !== undefined) yield 1;
+/** The state may change between the steps. Check `revisionProblem` before each one. */
+export function* countKeys(state: StateReader, query: CountQuery): Steps<Counted> {
+  const { gaps, growth, knownRevision, range, stepKeys: limit } = query;
+  const segments: CountedRange[] = [];
+  let count = query.known;
+  if (meetsDeletion(state, range)) return { count: yield* countListed(state, query), segments };
+  for (const gap of gaps) {
+    for (let from: Uint8Array | undefined = gap.from; from && isBefore(from, gap.to);) {
+      if (segments.length > 0) yield 1;
+      if (meetsDeletion(state, range)) return { count: yield* countListed(state, query), segments };
+      const bounds = dataBounds(from, gap.to);
+      const found = tally(state, { from: bounds.from, to: bounds.to, limit });
+      const to = found.count === limit ? keyAfter(userKey(found.last as Uint8Array)) : gap.to;
+      segments.push({ from, to, count: found.count, revision: currentRevision(state) });
+      count += found.count;
+      from = to;
     }
-    // Reading the events of a revision costs a third of listing a key as it was.
-    const revisions = (parts.at(-1) as CountedPart).revision - revision;
-    if (revisions > 3 * count + this.#stepKeys) return yield* this.#list(range, revision);
-    return count - (yield* this.#growthSince(revision, parts, range.to));
   }
+  const since = growth === undefined ? query.revision : knownRevision;
+  // Reading the events of a revision costs a third of listing a key as it was.
+  const revisions = (segments.at(-1)?.revision ?? knownRevision) - since;
+  if (revisions > 3 * count + limit) return { count: yield* countListed(state, query), segments };
+  count -= (growth ?? 0) + (yield* growthSince(state, since, query, segments));
+  return { count, segments };
+}
 
-  /** Adds up known segments, and then scans once. */
-  #countFrom(
-    start: Uint8Array,
-    end: Uint8Array | undefined,
-    areSegmentsCurrent: boolean,
-  ): { readonly count: number; readonly next: Uint8Array | undefined } {
-    let count = 0;
-    let from: Uint8Array | undefined = start;
-    while (from !== undefined && isBefore(from, end)) {
-      const segment = this.#segments.around(from);
-      const endsInside = !isBefore(end, segment.to);
-      const isWhole = endsInside && compareBytes(segment.from, from) === 0;
-      if (isWhole && areSegmentsCurrent && segment.count !== undefined) {
-        count += segment.count;
-        from = segment.to;
-        continue;
-      }
-      const limit = this.#stepKeys;
-      const to = endsInside ? segment.to : end;
-      const bounds = dataBounds(from, to);
-      const found = tally(this.#state, { from: bounds.from, to: bounds.to, limit });
-      const isFull = found.count === limit;
-      const next = isFull ? keyAfter(userKey(found.last as Uint8Array)) : to;
-      // The ends of a range become borders too, because most ranges are counted again.
-      if (areSegmentsCurrent) this.#segments.set({ from, to: next }, found.count);
-      return { count: count + found.count, next: isBefore(next, end) ? next : undefined };
-    }
-    return { count, next: undefined };
-  }
+/** The events of an open deletion are incomplete, so they can't correct a count. */
+function meetsDeletion(state: StateReader, range: KeyRange): boolean {
+  const deletion = openDeletion(state);
+  return deletion !== undefined && isWithinReach(deletion, range);
+}
 
-  /** Takes the segments one step towards the latest revision, and says whether they have reached it. */
-  #follow(now: number, deletion: number = this.#deletion): boolean {
-    const behind = now + 1 - this.#followed.revision;
-    if (behind === 0) return true;
-    // The segments would miss the later slices of an open deletion, so none of its range may remain.
-    const isLost =
-      deletion !== this.#deletion ||
-      revisionProblem(this.#state, this.#followed.revision - 1) !== undefined;
-    this.#deletion = deletion;
-    // From far behind, scanning anew is faster than reading all events.
-    if (isLost || (behind > this.#stepKeys && 2 * behind > this.#segments.counted)) {
-      this.#segments = new KeySegments();
-      this.#followed = { revision: now + 1, part: 0 };
-      return true;
-    }
-    // If a read throws, the segments have only some of these events, and must not be used again.
-    const segments = this.#segments;
-    this.#segments = new KeySegments();
-    this.#followed = this.#readGrowth(this.#followed, now, (key, by) => segments.change(key, by));
-    this.#segments = segments;
-    return this.#followed.revision > now;
-  }
-
-  /** How many more keys the parts had when they were counted than at `since`. */
-  *#growthSince(since: number, parts: readonly CountedPart[], to: KeyRange["to"]): Steps<number> {
-    let place = { revision: since + 1, part: 0 };
-    let growth = 0;
-    // The events up to the revision of a part concern that part, and all later ones.
-    for (const { from, revision: last } of parts) {
-      const range = { from, to };
-      while (place.revision <= last) {
-        yield 1;
-        place = this.#readGrowth(place, last, (key, by) => {
-          if (isInside(range, key)) growth += by;
-        });
-      }
-    }
-    return growth;
-  }
-
-  /** Tells of the creations and deletions of one step, up to revision `last`. Returns where to go on. */
-  #readGrowth(
-    from: EventPlace,
-    last: number,
-    changed: (key: Uint8Array, by: number) => void,
-  ): EventPlace {
-    let bytesLeft = this.#stepKeys * STEP_BYTES_PER_KEY;
-    const end = Math.min(last + 1, from.revision + 2 * this.#stepKeys);
-    const window = { from: eventsKey(from.revision, from.part), to: eventsKey(end, 0) };
-    const values = this.#state.scanValues?.(window, bytesLeft) ?? [];
-    for (const value of values) visitGrowth(value, changed);
-    if (values.length > 0) return { revision: end, part: 0 };
-    for (const { key, value } of eventRows(this.#state, from, last)) {
-      if (bytesLeft <= 0) return parseEventsKey(key);
-      visitGrowth(value, changed);
-      bytesLeft -= heldBytes(key, value);
-    }
-    return { revision: last + 1, part: 0 };
-  }
-
-  *#list({ from: start, to }: KeyRange, revision: number): Steps<number> {
-    const limit = this.#stepKeys;
-    let count = 0;
-    for (let from: Uint8Array | undefined = start; from !== undefined; ) {
+/** How many more keys the known parts and the segments had when they were counted than at `since`. */
+function* growthSince(
+  state: StateReader,
+  since: number,
+  { gaps, knownRevision, range, stepKeys }: CountQuery,
+  segments: readonly CountedRange[],
+): Steps<number> {
+  let place = { revision: since + 1, part: 0 };
+  let growth = 0;
+  function* readUntil(last: number, counts: (key: Uint8Array) => boolean): Steps<void> {
+    while (place.revision <= last) {
       yield 1;
-      const page = listRecords(this.#state, { from, to, limit, revision, keysOnly: true });
-      count += page.entries.length;
-      from = page.next;
+      place = readGrowth(state, place, last, stepKeys, (key, by) => {
+        if (counts(key)) growth += by;
+      });
     }
-    return count;
   }
+  const isInGap = (key: Uint8Array): boolean => {
+    const gap = gaps[partitionPoint(gaps, ({ to }) => !isBefore(key, to))];
+    return gap !== undefined && isInside(gap, key);
+  };
+  yield* readUntil(knownRevision, (key) => isInside(range, key));
+  // The events up to the revision of a segment concern that segment, and all later ones.
+  for (const { from, revision } of segments)
+    yield* readUntil(revision, (key) => !isBefore(key, from) && isInGap(key));
+  return growth;
+}
+
+/** Tells of the creations and deletions of one step, up to revision `last`. Returns where to go on. */
+function readGrowth(
+  state: StateReader,
+  from: EventPlace,
+  last: number,
+  stepKeys: number,
+  changed: (key: Uint8Array, by: number) => void,
+): EventPlace {
+  let bytesLeft = stepKeys * STEP_BYTES_PER_KEY;
+  const end = Math.min(last + 1, from.revision + 2 * stepKeys);
+  const window = { from: eventsKey(from.revision, from.part), to: eventsKey(end, 0) };
+  const values = state.scanValues?.(window, bytesLeft) ?? [];
+  for (const value of values) visitGrowth(value, changed);
+  if (values.length > 0) return { revision: end, part: 0 };
+  for (const { key, value } of eventRows(state, from, last)) {
+    if (bytesLeft <= 0) return parseEventsKey(key);
+    visitGrowth(value, changed);
+    bytesLeft -= heldBytes(key, value);
+  }
+  return { revision: last + 1, part: 0 };
+}
+
+function* countListed(state: StateReader, query: CountQuery): Steps<number> {
+  const { range, revision, stepKeys: limit } = query;
+  let count = 0;
+  for (let from: Uint8Array | undefined = range.from; from !== undefined;) {
+    yield 1;
+    const page = listRecords(state, { from, to: range.to, limit, revision, keysOnly: true });
+    count += page.entries.length;
+    from = page.next;
+  }
+  return count;
 }
 
 /** Undefined is the end of the key space. */
-function isBefore(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
-  return a !== undefined && (b === undefined || compareBytes(a, b) < 0);
+function isBefore(key: Uint8Array, end: Uint8Array | undefined): boolean {
+  return end === undefined || compareBytes(key, end) < 0;
 }
 
 function tally(state: StateReader, range: StateRange): Tally {
@@ -182,7 +151,7 @@ function tally(state: StateReader, range: StateRange): Tally {
   if (quick !== undefined) return quick;
   let count = 0;
   let last: Uint8Array | undefined;
-  for (let isAtEnd = false; !isAtEnd && count < range.limit; ) {
+  for (let isAtEnd = false; !isAtEnd && count < range.limit;) {
     const limit = Math.min(SCAN_ROWS, range.limit - count);
     const rows = state.scan({ from: last ? keyAfter(last) : range.from, to: range.to, limit });
     count += rows.length;
