@@ -5,6 +5,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempDisposableSync,
+  readFileSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
@@ -77,6 +78,18 @@ test("only the Node.js that has compiled a node's code is given that code", (t) 
       getsCode(`Object.defineProperty(process, "${name}", { value: "other" })`),
       "false",
     );
+});
+
+test("V8 accepts the cached code of the build, which has that of requests", () => {
+  const [bundle, code] = [NODE_BUNDLE, NODE_CODE].map((path) =>
+    join(CAUCUS_BIN, "../../../..", path),
+  );
+  const program = `const [text, cachedData] = process.argv.slice(1).map((path) => fs.readFileSync(path));
+    console.log(new vm.Script(String(text), { cachedData }).cachedDataRejected)`;
+  const ran = spawnSync(process.execPath, ["-e", program, `${bundle}`, `${code}`]);
+  assert.equal(`${ran.stdout}`, "false\n");
+  // The cache has the texts of the functions that have run, and this one ends a range of etcd.
+  assert.ok(readFileSync(`${code}`).includes("contradicts a scan"));
 });
 
 test("the command refuses an older Node.js, and names the one that it needs", () => {

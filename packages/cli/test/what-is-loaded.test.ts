@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { bundlesIn, bundleTrace, freePorts } from "@caucus/base/testing";
+import { bundlesIn, bundleTrace, eventually, freePorts } from "@caucus/base/testing";
 import { COMMANDS } from "../src/commands.ts";
 import { knownVariables } from "../src/known-variables.ts";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
@@ -124,4 +124,50 @@ test("a member and its writer thread start from bundles, unless source maps are 
   };
   assert.deepEqual(await bundlesWith(), ["node", "writer"]);
   assert.deepEqual(await bundlesWith("--enable-source-maps"), []);
+});
+
+/** Prints the modules that a reader thread loads, and that it has answered a job. */
+const READER_TRACE = `
+import { writeSync } from "node:fs";
+import { registerHooks } from "node:module";
+import { parentPort } from "node:worker_threads";
+if (process.argv[1].includes("reader-thread")) {
+  registerHooks({ load: (url, context, next) => (writeSync(1, "loads " + url + "\\n"), next(url, context)) });
+  const post = parentPort.postMessage.bind(parentPort);
+  parentPort.postMessage = (reply, moved) => (writeSync(1, "reader " + reply.kind + "\\n"), post(reply, moved));
+}`;
+
+test("a reader thread finds the tasks and formats of each API in its bundle", async (t) => {
+  const { address, argv } = await singleNode(scratchFolder(t));
+  const trace = `--import=data:text/javascript,${encodeURIComponent(READER_TRACE)}`;
+  await using node = startProgram(
+    process.execPath,
+    [trace, CAUCUS_BIN, ...argv, "--gossip-look-ms=0"],
+    process.env,
+  );
+  let output = "";
+  node.child.stdout?.on("data", (chunk) => {
+    output += chunk;
+  });
+  const ask = async (path: string, init?: RequestInit) => {
+    const response = await fetch(`http://${address}${path}`, init);
+    await response.arrayBuffer();
+    return response.ok;
+  };
+  await eventually("the node is ready", () => ask("/readyz").catch(() => false));
+  let round = 0;
+  for (const list of ["/api/kv?prefix=", "/v1/kv/"]) {
+    const before = output.split("reader returned").length;
+    await eventually(`a reader serves ${list}`, async () => {
+      const prefix = `${round++}/`;
+      for (const key of ["a", "b", "c"])
+        assert.ok(
+          await ask(`/api/kv/${prefix}${key}`, { method: "PUT", body: "v".repeat(200_000) }),
+        );
+      assert.ok(await ask(`${list}${prefix}${list.includes("?") ? "" : "?recurse"}`));
+      return output.split("reader returned").length > before;
+    });
+  }
+  const loaded = output.match(/(?<=^loads .*@caucus\/).*/gm);
+  assert.deepEqual(loaded, ["storage/src/readers/reader-thread.js"]);
 });

@@ -2,7 +2,6 @@
  * A step of the build. Node.js needs about a millisecond to load a module, `caucus kv get` has
  * eighty, and `caucus node` more than a thousand. So each becomes one file (docs/design/toolchain.md).
  */
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { basename, dirname, join, relative, sep } from "node:path";
@@ -154,9 +153,3 @@ await build({
   platform: "node",
   plugins: [BUILT_INS, EXTERNALS, KNOWN_VARIABLES],
 });
-
-execFileSync(process.execPath, [
-  join(import.meta.dirname, "compile-node-bundle.ts"),
-  "node",
-  "--help",
-]);

@@ -12,7 +12,6 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { build } from "esbuild";
 import { withoutInternalMembers } from "./internal-members.ts";
 import { BUILT, ROOT } from "./output.ts";
 
@@ -36,17 +35,8 @@ execFileSync(process.execPath, tsc, { stdio: "inherit" });
 await import("./bundle-dashboard.ts");
 for (const name of readdirSync(BUILT)) completePackage(name);
 await import("./bundle-cli.ts");
-
-// The writer thread would load many modules at each opening, so its bundle takes its place, in a part for each engine.
-await build({
-  entryPoints: [join(BUILT, "storage/src/database/writer-thread.js")],
-  outdir: join(BUILT, "storage/src/database"),
-  allowOverwrite: true,
-  splitting: true,
-  bundle: true,
-  format: "esm",
-  platform: "node",
-});
+await import("./bundle-threads.ts");
+await import("./train-node-bundle.ts");
 
 // packages/cli/bin/caucus.js runs a build only if it has ended, and began after the last change of a source.
 const stamp = join(ROOT, "dist/.built");
