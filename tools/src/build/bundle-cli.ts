@@ -41,13 +41,23 @@ function fromBundle(path: string): string {
 const BUILT_INS: Plugin = {
   name: "built-ins",
   setup({ onLoad, onResolve }) {
-    const namespace = "built-in";
-    onResolve({ filter: /^[a-z]/ }, ({ path }) =>
-      isBuiltin(path) ? { path, namespace } : undefined,
+    onResolve({ filter: /^[a-z]/ }, ({ kind, path }) =>
+      isBuiltin(path)
+        ? { path, namespace: kind === "require-call" ? "required" : "imported" }
+        : undefined,
     );
-    onLoad({ filter: /./, namespace }, ({ path }) => ({
+    onLoad({ filter: /./, namespace: "required" }, ({ path }) => ({
       contents: `module.exports = process.getBuiltinModule("${path}");`,
     }));
+    // Each file that imports CommonJS would get a getter of its own for every export, which takes megabytes.
+    onLoad({ filter: /./, namespace: "imported" }, ({ path }) => {
+      const names = Object.keys(process.getBuiltinModule(path) as object);
+      const lines = names.map(
+        (name) => `export const ${name} = /* @__PURE__ */ Reflect.get(builtIn, "${name}");`,
+      );
+      const first = `const builtIn = process.getBuiltinModule("${path}"); export default builtIn;`;
+      return { contents: [first, ...lines].join("\n") };
+    });
   },
 };
 
