@@ -10,6 +10,7 @@ export interface Message {
   readonly more?: boolean;
   readonly kv?: KeyValue;
   readonly kvs?: readonly KeyValue[];
+  readonly responses?: readonly { readonly response_range?: Message }[];
   readonly events?: readonly WatchEvent[];
   readonly watch_id?: number;
   readonly created?: boolean;

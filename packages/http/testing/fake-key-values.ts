@@ -58,7 +58,7 @@ export function fakeKeyValues(
       return state.data.runTask(task, input);
     },
     consul: {
-      transact: (command, options) => state.data.consul.transact(command, options),
+      transact: (...asked) => state.data.consul.transact(...asked),
       sessions: (query, options) => state.data.consul.sessions(query, options),
       session: (id, keysMax, options) => state.data.consul.session(id, keysMax, options),
       sessionsChanged: (index, signal) => state.data.consul.sessionsChanged(index, signal),

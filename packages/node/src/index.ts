@@ -31,6 +31,7 @@ export {
   EXPIRED_CREDENTIAL,
   expiryOf,
   type FencingToken,
+  type GetKeys,
   INVALID_CREDENTIAL,
   isNeededToExport,
   isPlainName,
@@ -218,11 +219,16 @@ export {
 export { WriteRouter } from "./requests/write-router.ts";
 export { OneAtATime } from "./runtime/one-at-a-time.ts";
 export {
+  CHOSEN_BYTES_MAX,
   emptyPage,
   type PageEncoding,
   type PageFormat,
+  type RangeForm,
+  type RowChoice,
   type RowFormat,
   type RowPage,
+  type RowResult,
+  type RowTotal,
 } from "./runtime/page-format.ts";
 export { Readers, runInPlace } from "./runtime/readers.ts";
 export { WatchHub } from "./watch/watch-hub.ts";

@@ -137,8 +137,11 @@ test("N350: a long transaction that meets the deletion in a later turn waits too
 
 test("N350: any number of reads with large answers wait, and hold no memory meanwhile", async () => {
   const { ask, parts } = begin();
-  const query: Read<unknown>["query"] = (state) => getRecord(state, claimKey(LOCK, 1n));
-  const large = { required: [], workClass: "long", bytes: () => 4 * 2 ** 20, query } as const;
+  const query: Read<unknown>["query"] = (state, { reserve }) => {
+    reserve(4 * 2 ** 20);
+    return getRecord(state, claimKey(LOCK, 1n));
+  };
+  const large = { required: [], workClass: "long", query } as const;
   const held = new Set<number>();
   const answers = Array.from({ length: 50 }, (_, at) => {
     const memory = { hold: () => void held.add(at), giveBack: () => void held.delete(at) };

@@ -1,7 +1,7 @@
 /** The pages of a list as Consul shows them: items of a JSON array, each after its comma. Reader threads load this module. */
 import { type KeyEntry, prefixEnd } from "@caucus/kv";
 import { type PageFormat, type RowFormat, textRows } from "@caucus/node/page-format";
-import { arrayOf, bufferOf } from "./entries.ts";
+import { arrayOf, bufferOf, entryOf, jsonOf } from "./entries.ts";
 
 /** Reading through a smaller folder costs less than another page. */
 export const SKIPPED_KEYS_MIN = 15;
@@ -30,6 +30,14 @@ export const CONSUL_ENTRIES: RowFormat = {
   module: import.meta.url,
   name: "CONSUL_ENTRIES",
   run: (entries) => textRows(entries.map((entry) => itemsOf(arrayOf(PLAIN, [entry])))),
+};
+
+/** The results of a transaction. */
+export const CONSUL_RESULTS: RowFormat = {
+  module: import.meta.url,
+  name: "CONSUL_RESULTS",
+  run: (entries) =>
+    textRows(entries.map((entry) => `,${jsonOf(PLAIN, { KV: entryOf(entry) }, [entry])}`)),
 };
 
 export const CONSUL_NAMES: RowFormat = {

@@ -7,6 +7,7 @@ import {
   onlyReads,
   partsWithin,
   type RestrictedTxn,
+  rangeOf,
   requiredPermissions,
   STATE_LEVEL,
 } from "@caucus/kv";
@@ -44,6 +45,15 @@ export function shareOf(operation: ConsulOperation, readable: Readable): "all" |
   const keys = keysOf(operation);
   if (covers(readable, keys)) return "all";
   return "key" in keys || partsWithin(readable, keys).length === 0 ? "none" : "part";
+}
+
+/** Whether the client may still read all that the transaction gets of its trees. */
+export function mayReadTrees(call: ConsulCall, { operations, readable }: RestrictedTxn): boolean {
+  if (aclOf(call) === undefined) return true;
+  return operations
+    .filter(({ verb }) => verb === "get-tree")
+    .flatMap((each) => partsWithin(readable, rangeOf(keysOf(each))))
+    .every((part) => may(call.request.caller, onKeys("read", part)));
 }
 
 /** Consul refuses each operation apart. It counts the check that a key is absent as a write. */

@@ -4,10 +4,19 @@ import {
   type ConsulFailure,
   type ConsulOperation,
   type ConsulOutcome,
+  type ConsulTxnResult,
   onlyReads,
   type RestrictedTxn,
 } from "@caucus/kv";
-import { COMMAND_BYTES_MAX, type KeyEntry, may, onKeys } from "@caucus/node";
+import {
+  COMMAND_BYTES_MAX,
+  type KeyEntry,
+  may,
+  onKeys,
+  type RowFormat,
+  type RowResult,
+} from "@caucus/node";
+import { withoutFirstComma } from "@caucus/node/page-format";
 import { PLAIN, readJsonBody } from "@caucus/server/http";
 import { aclOf } from "../calls/acl-checks.ts";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
@@ -21,12 +30,16 @@ import {
 import { whileLed } from "../calls/waiting.ts";
 import { bufferOf, entryOf, jsonOf, quoteLargeFlags } from "../keys/entries.ts";
 import { whyInvalid, writeTxn } from "../keys/key-writes.ts";
+import { CONSUL_RESULTS } from "../keys/list-formats.ts";
 import { operationsIn } from "./operations.ts";
-import { denialOf, restrictionOf, shareOf } from "./txn-rights.ts";
+import { denialOf, mayReadTrees, restrictionOf, shareOf } from "./txn-rights.ts";
+
+type Outcome = ConsulOutcome & RowResult;
 
 /** Base64 adds a third. */
 const BODY_BYTES_MAX: number = 1.5 * COMMAND_BYTES_MAX;
-const LEFT_OUT: ConsulOutcome = { failure: undefined, entries: [] };
+const RESULTS_START: Uint8Array = Buffer.from('{"Results":[');
+const LEFT_OUT: Outcome = { failure: undefined, entries: [] };
 const NO_RECORD = {
   value: new Uint8Array(0),
   createRevision: 0,
@@ -62,13 +75,17 @@ export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void 
       ([each, { entries, failure }]) => failure && whyFailed(each, failure, entries[0]),
     );
     if (reasons.some((reason) => reason !== undefined)) return { ...fail(call, reasons), ...meta };
-    const entries = paired.flatMap(([each, outcome]) => resultsOf(call, each, outcome));
-    const body = {
-      Results: entries.map((entry) => ({ KV: entryOf(entry) })),
-      Errors: null,
-      ...meta,
-    };
-    return call.reply.type(JSON_TYPE).send(jsonOf(call.query, body, entries));
+    call.reply.type(JSON_TYPE);
+    if (call.query.has("pretty")) {
+      const entries = paired.flatMap(([each, outcome]) => resultsOf(call, each, outcome));
+      const Results = entries.map((entry) => ({ KV: entryOf(entry) }));
+      return call.reply.send(jsonOf(call.query, { Results, Errors: null, ...meta }, entries));
+    }
+    const rows = paired.flatMap(
+      ([each, outcome]) => outcome.rows ?? CONSUL_RESULTS.run(resultsOf(call, each, outcome)).bytes,
+    );
+    const end = Buffer.from(`],${JSON.stringify({ Errors: null, ...meta }).slice(1)}`);
+    return call.reply.send(Buffer.concat([RESULTS_START, ...withoutFirstComma(rows), end]));
   });
 }
 
@@ -88,12 +105,16 @@ async function run(
   call: ConsulCall,
   context: ConsulContext,
   txn: RestrictedTxn,
-): Promise<{ readonly outcomes: readonly ConsulOutcome[]; readonly meta?: object }> {
+): Promise<{ readonly outcomes: readonly Outcome[]; readonly meta?: object }> {
   const { operations, readable } = txn;
   if (!operations.every(onlyReads)) return writeTxn(call, context, operations, readable);
   const reads = call.request.caller.keyValues.consul;
   const options = readOptionsOf(call);
-  const result = await whileLed(call, options, () => reads.transact(txn, options));
+  const read = (format?: RowFormat): Promise<ConsulTxnResult> =>
+    whileLed(call, options, () => reads.transact(txn, options, format));
+  let result = await read(call.query.has("pretty") ? undefined : CONSUL_RESULTS);
+  // Rows can't be filtered, which is needed if the client has lost a right while the transaction ran.
+  if (!mayReadTrees(call, txn)) result = await read();
   tellIndex(call, context, result.revision);
   const KnownLeader = call.reply.getHeader("x-consul-knownleader") === "true";
   const LastContact = 1e6 * Number(call.reply.getHeader("x-consul-lastcontact"));

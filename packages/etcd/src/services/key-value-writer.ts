@@ -61,6 +61,78 @@ export function writeKeyValue(target: Uint8Array, start: number, entry: KeyEntry
   return at;
 }
 
+/** Finds the fields of one row of `keyValueRows` after another, without making an object for any. */
+export class KeyValueCursor {
+  keyBytes = 0;
+  createRevision = 0;
+  modRevision = 0;
+  version = 0;
+  valueBytes = 0;
+  /** Where the next row begins. */
+  end = 0;
+  #rows: Uint8Array = new Uint8Array(0);
+  #tag = 0;
+  #at = 0;
+  /** Where the fields begin, and where the field of the value begins and ends. */
+  #start = 0;
+  #valueStart = 0;
+  #valueEnd = 0;
+
+  get value(): Uint8Array {
+    return this.#rows.subarray(this.#valueEnd - this.valueBytes, this.#valueEnd);
+  }
+
+  /** Moves to the row that begins at `start`. */
+  read(rows: Uint8Array, start: number): this {
+    this.#rows = rows;
+    this.#tag = rows[start] as number;
+    this.#at = start;
+    this.end = rows.length;
+    const size = this.#field(this.#tag);
+    this.#start = this.#at;
+    this.end = this.#at + size;
+    this.keyBytes = this.#field(KEY);
+    this.#at += this.keyBytes;
+    this.createRevision = this.#field(CREATE_REVISION);
+    this.modRevision = this.#field(MOD_REVISION);
+    this.version = this.#field(VERSION);
+    this.#valueStart = this.#at;
+    this.valueBytes = this.#field(VALUE);
+    this.#valueEnd = this.#at + this.valueBytes;
+    return this;
+  }
+
+  /** That of the fields of the row. */
+  size(dropsValue: boolean): number {
+    return this.end - this.#start - (dropsValue ? this.#valueEnd - this.#valueStart : 0);
+  }
+
+  /** Returns where the copy ends. */
+  copyTo(target: Uint8Array, start: number, dropsValue: boolean): number {
+    const size = this.size(dropsValue);
+    const at = writeField(target, start, this.#tag, size);
+    target.set(this.#rows.subarray(this.#start, dropsValue ? this.#valueStart : this.end), at);
+    if (dropsValue)
+      target.set(
+        this.#rows.subarray(this.#valueEnd, this.end),
+        at + this.#valueStart - this.#start,
+      );
+    return at + size;
+  }
+
+  /** The number or length after the tag; 0 if another field comes next. */
+  #field(tag: number): number {
+    if (this.#at === this.end || this.#rows[this.#at] !== tag) return 0;
+    let number = 0;
+    for (let byte = 0x80, weight = 1; byte > 0x7f; weight *= 0x80) {
+      byte = this.#rows[++this.#at] as number;
+      number += (byte & 0x7f) * weight;
+    }
+    this.#at++;
+    return number;
+  }
+}
+
 /** The size of a field with so many bytes, including its tag and length. */
 export function nestedSize(bytes: number): number {
   return fieldSize(bytes) + bytes;

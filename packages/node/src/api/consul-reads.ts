@@ -1,10 +1,11 @@
 /** What clients can read of Consul's sessions and transactions. Their changes are ordinary writes. */
 import type { ConsulSession, ConsulTxn, ConsulTxnResult } from "@caucus/kv";
+import type { RowFormat } from "../runtime/page-format.ts";
 import type { ReadOptions } from "./request-options.ts";
 
 export interface ConsulReads {
-  /** For a transaction in which every operation only reads. */
-  transact(command: ConsulTxn, options: ReadOptions): Promise<ConsulTxnResult>;
+  /** For a transaction in which every operation only reads. With a format, its trees are `RowResult`s. */
+  transact(command: ConsulTxn, options: ReadOptions, format?: RowFormat): Promise<ConsulTxnResult>;
   /** One page, by node and then by id. A client gets its own sessions, or all with `leases:manage`. */
   sessions(query: ConsulSessionQuery, options: ReadOptions): Promise<ConsulSessionListing>;
   /**

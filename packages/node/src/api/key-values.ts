@@ -3,6 +3,7 @@
 import type {
   Command,
   ExecutedResult,
+  GetKeys,
   KeyEntry,
   KeyRange,
   KeyRecord,
@@ -14,7 +15,7 @@ import type {
   Txn,
 } from "@caucus/kv";
 import type { LogIndex, Term } from "@caucus/raft";
-import type { PageEncoding } from "../runtime/page-format.ts";
+import type { PageEncoding, RangeForm } from "../runtime/page-format.ts";
 import type { Readers, ReadTask } from "../runtime/readers.ts";
 import type { ConsulReads } from "./consul-reads.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
@@ -92,6 +93,11 @@ export interface HistoryReading extends HistoryStatus {
   readonly isFallback?: boolean;
 }
 
+export interface TransactOptions extends WriteOptions, Pick<ReadOptions, "consistency"> {
+  /** @internal If the transaction is served as a read, its ranges are `RowResult`s. It is asked anew in each attempt. */
+  readonly formOf?: (get: GetKeys) => RangeForm;
+}
+
 export interface WriteResult {
   readonly result: ExecutedResult;
   /** Log index of the command. */
@@ -109,10 +115,7 @@ export interface KeyValues {
    * Executes a transaction. One that only reads is a read of one moment with `consistency`, and makes
    * no log entry, unless it belongs to a session or names a lock.
    */
-  transact(
-    command: Txn,
-    options?: WriteOptions & Pick<ReadOptions, "consistency">,
-  ): Promise<TransactResult>;
+  transact(command: Txn, options?: TransactOptions): Promise<TransactResult>;
   get(key: Uint8Array, options?: ReadOptions): Promise<KeyReading>;
   /** The first records of the range: at most `limit` (1 to 1,000) and 4 MiB. */
   list(range: KeyRange, limit: number, options?: ListOptions): Promise<KeyListing>;

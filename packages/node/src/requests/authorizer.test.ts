@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { testContext } from "../../test/test-context.ts";
-import { KeyPages } from "../pages/key-pages.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { type ReadPathParts, read } from "./read-path.ts";
 import { writerOf } from "./write-path.ts";
@@ -22,7 +21,6 @@ const REQUESTS = {
       {
         ...parts,
         require,
-        pages: new KeyPages(parts.state, require),
         deletionWaits: { wait: require },
       },
       BEHIND,

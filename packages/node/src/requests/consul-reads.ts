@@ -27,11 +27,11 @@ import type {
 } from "../api/consul-reads.ts";
 import type { ReadOptions } from "../api/request-options.ts";
 import { checkLimit } from "../replica/state-reads.ts";
+import type { RowFormat } from "../runtime/page-format.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { checkedCommand } from "./commands.ts";
 import { type ReadPathParts, read } from "./read-path.ts";
 import { readConsul, type TransactionParts } from "./read-transactions.ts";
-import { expectedResultBytes } from "./result-size.ts";
 import type { SessionWaits } from "./session-waits.ts";
 
 /** Of all sessions in one page. */
@@ -54,7 +54,7 @@ export class StoreConsulReads implements ConsulReads {
     this.#authorizer = authorizer;
   }
 
-  transact(command: ConsulTxn, options: ReadOptions): Promise<ConsulTxnResult> {
+  transact(command: ConsulTxn, options: ReadOptions, format?: RowFormat): Promise<ConsulTxnResult> {
     return read(this.#parts, this.#authorizer, options, {
       required: this.#authorizer ? requiredPermissions(command) : [],
       workClass: "long",
@@ -62,8 +62,7 @@ export class StoreConsulReads implements ConsulReads {
         assert(command.operations.every(onlyReads), "a read must change nothing");
         checkedCommand(command, {});
       },
-      bytes: () => expectedResultBytes(this.#parts, command),
-      query: (_state, scope) => readConsul(this.#parts, command, scope),
+      query: (_state, scope) => readConsul(this.#parts, command, scope, format),
     });
   }
 

@@ -1,7 +1,8 @@
-/** The course of every read: permission, validation, memory, barrier, turn, deletion, query, and the permission again. */
+/** The course of every read: permission, validation, barrier, turn, deletion, query with its memory, and the permission again. */
 
 import { CaucusError, type WorkClass } from "@caucus/base";
 import {
+  COMMAND_BYTES_MAX,
   type Deferral,
   DeletionInTheWay,
   type KeyRange,
@@ -39,8 +40,6 @@ export interface Read<Result> {
   readonly workClass: WorkClass;
   /** @throws CaucusError `invalid_argument` */
   readonly validate?: () => void;
-  /** The expected size of the result, if its memory is reserved beforehand. */
-  readonly bytes?: () => number;
   /** Whether it waits for an open deletion for as long as the caller of that would. */
   readonly isPatient?: boolean;
   /**
@@ -54,15 +53,27 @@ export interface QueryScope {
   readonly context: RequestContext;
   readonly deadlineMs: number;
   readonly guard: Guard;
+  /** H29: call it with all that the query holds. If there is no memory, it ends the query, which is called again later. */
+  readonly reserve: (bytes: number) => void;
+}
+
+/** A query holds nothing while it waits for memory, or those that do could wait for each other. */
+class Shortage extends Error {
+  readonly held: Promise<void>;
+
+  constructor(held: Promise<void>) {
+    super("the read has to wait for memory");
+    this.held = held;
+  }
 }
 
 export async function read<Result>(
   parts: ReadPathParts,
   authorizer: Authorizer | undefined,
   options: ReadOptions,
-  { bytes, isPatient = false, needsNoQuorum, query, required, validate, workClass }: Read<Result>,
+  { isPatient = false, needsNoQuorum, query, required, validate, workClass }: Read<Result>,
 ): Promise<Result> {
-  const { barrier, clock, deadlines, signal, slices } = parts;
+  const { barrier, clock, deadlines, slices } = parts;
   const context = contextOf(options);
 
   if (authorizer?.denial(required) !== undefined) {
@@ -70,13 +81,18 @@ export async function read<Result>(
     await checkAnewBy(deadlines, checkedByMs, authorizer, required);
   }
   validate?.();
-  const hold = (): Promise<void> | undefined =>
-    bytes && !signal.aborted ? context.hold?.(bytes()) : undefined;
-  const memory = hold();
-  if (memory !== undefined) await memory;
+  let reservedBytes = 0;
+  const reserve = (bytes: number): void => {
+    if (bytes <= reservedBytes) return;
+    // It reserves ahead, so that a query which grows is not ended at each step.
+    reservedBytes = bytes > COMMAND_BYTES_MAX ? 2 * bytes : Math.min(4 * bytes, COMMAND_BYTES_MAX);
+    context.giveBack?.();
+    const held = context.hold?.(reservedBytes);
+    if (held !== undefined) throw new Shortage(held);
+  };
 
-  // Unlike a write, a late read does no harm, so its time starts only now.
-  const deadlineMs = deadlineOf(clock, context, clock.monotonicMs(), options.timeoutMs);
+  // Unlike a write, a late read does no harm, so its time starts only now, and again once it has memory.
+  let deadlineMs = deadlineOf(clock, context, clock.monotonicMs(), options.timeoutMs);
   const asked = authorizer && !needsNoQuorum ? authorizer.withRecentPermissions(options) : options;
   const attempt = (isPassed: boolean, guard: Guard): Promise<Result> =>
     new Promise<Result>((resolve, reject) => {
@@ -85,7 +101,7 @@ export async function read<Result>(
           if (workClass === "long") context.check();
           // The node may have stopped while the read waited for its turn.
           parts.require();
-          resolve(query(guard(parts.state), { context, deadlineMs, guard }));
+          resolve(query(guard(parts.state), { context, deadlineMs, guard, reserve }));
         } catch (thrown) {
           reject(thrown);
         }
@@ -97,20 +113,26 @@ export async function read<Result>(
       else barrier.pass(asked, context, deadlineMs, begin);
     });
   let result: Result;
-  for (let isRepeated = false, guard = GUARD; ; isRepeated = true) {
+  for (let isPassed = false, guard = GUARD; ;) {
     try {
-      result = await attempt(isRepeated, guard);
+      result = await attempt(isPassed, guard);
       break;
     } catch (thrown) {
       // A later turn of the query has wrapped its error already.
       const error = CaucusError.from(thrown);
+      isPassed = !(error.cause instanceof Shortage);
+      if (error.cause instanceof Shortage) {
+        await error.cause.held;
+        deadlineMs = deadlineOf(clock, context, clock.monotonicMs(), options.timeoutMs);
+        continue;
+      }
       if (!(error.cause instanceof DeletionInTheWay)) throw error;
       const mayGoBack = guard === GUARD && allowsOldState(options);
       // A read that waits has no response yet, and leaves that memory to others.
-      if (bytes) context.giveBack?.();
+      if (reservedBytes > 0) context.giveBack?.();
+      reservedBytes = 0;
       const wait = { deadlineMs, isPatient, mayGoBack };
       guard = await awaitDeletion(parts, error.cause.deferral, options, wait);
-      await hold();
     }
   }
 

@@ -1,25 +1,22 @@
 import {
   COMMAND_BYTES_MAX,
   type Command,
-  currentRevision,
   findPage,
   type KeyOperation,
   type KeySelection,
-  LIST_BYTES_MAX,
-  type ListQuery,
   partsWithin,
   prefixEnd,
   type RestrictedTxn,
   type StateReader,
   valueBytesOf,
 } from "@caucus/kv";
-import { type FoundRows, formOf } from "../pages/key-pages.ts";
-import type { PageContext } from "../readers/list-pages.ts";
-import { PACKED_ENTRIES } from "../readers/packed-records.ts";
 import { LIST_LIMIT_MAX } from "../replica/state-reads.ts";
 
 /** After this many ranges, or a full page, looking costs more than reserving the most. */
 const RANGES_MAX = 4;
+
+/** What a decoded record takes besides its key and value. */
+export const ENTRY_BYTES = 400;
 
 interface Returned {
   readonly keys: KeySelection;
@@ -32,42 +29,28 @@ interface Returned {
  * About how many bytes of records the result of a command would have if it were applied now. Both
  * branches of a transaction count.
  */
-export function expectedResultBytes(
-  { pages, state }: Pick<PageContext, "pages" | "state">,
-  command: Command,
-): number {
+export function expectedResultBytes(state: StateReader, command: Command): number {
   let [bytes, ranges] = [0, 0];
   for (const { keys, keysOnly = false, limit = 0, revision } of returnedBy(command)) {
     if (revision !== undefined && !keysOnly) return COMMAND_BYTES_MAX;
     if ("key" in keys) bytes += keysOnly ? 0 : valueBytesOf(state, keys.key);
     else {
       const most = Math.min(limit || LIST_LIMIT_MAX, LIST_LIMIT_MAX);
-      const query = {
+      if (++ranges > RANGES_MAX) return COMMAND_BYTES_MAX;
+      // This reads no large value.
+      const { found, next } = findPage(state, {
         from: keys.from,
         to: keys.to,
         limit: most,
         keysOnly,
-        bytesMax: LIST_BYTES_MAX,
-      };
-      if (++ranges > RANGES_MAX) return COMMAND_BYTES_MAX;
-      const found =
-        pages.find(formOf(PACKED_ENTRIES, keysOnly), query, currentRevision(state)) ??
-        measure(state, query);
-      if (found.next && found.keys !== limit) return COMMAND_BYTES_MAX;
-      bytes += found.bytes;
+      });
+      if (next && found.length !== limit) return COMMAND_BYTES_MAX;
+      for (const { key, stored } of found)
+        bytes += ENTRY_BYTES + key.length + (keysOnly ? 0 : stored.valueBytes);
     }
     if (bytes >= COMMAND_BYTES_MAX) return COMMAND_BYTES_MAX;
   }
   return bytes;
-}
-
-/** Reads no large value. */
-function measure(state: StateReader, query: ListQuery): Pick<FoundRows, "bytes" | "keys" | "next"> {
-  const { found, next } = findPage(state, query);
-  let bytes = 0;
-  for (const { key, stored } of found)
-    bytes += key.length + (query.keysOnly ? 0 : stored.valueBytes);
-  return { keys: found.length, bytes, next };
 }
 
 function returnedBy(command: Command): readonly Returned[] {

@@ -39,6 +39,7 @@ import type {
   ListOptions,
   ListView,
   TaskOptions,
+  TransactOptions,
 } from "../api/key-values.ts";
 import {
   closedBy,
@@ -61,7 +62,7 @@ import type {
   LockListOptions,
 } from "../api/lease-service.ts";
 import { contextOf, type RequestContext } from "../api/request-context.ts";
-import type { ReadOptions, WriteOptions } from "../api/request-options.ts";
+import type { ReadOptions } from "../api/request-options.ts";
 import { readPage } from "../readers/list-pages.ts";
 import {
   checkLease,
@@ -88,7 +89,6 @@ import { OldValues, type OldValuesParts } from "./old-values.ts";
 import { ALL_KEYS, type Read, read } from "./read-path.ts";
 import { readTxn } from "./read-transactions.ts";
 import { deadlineOf } from "./request-deadline.ts";
-import { expectedResultBytes } from "./result-size.ts";
 import { type WriterParts, writerOf } from "./write-path.ts";
 
 /** What the stores of all clients share. */
@@ -122,7 +122,7 @@ export class Store implements KeyValues, Leases {
     return new StoreConsulReads(this.#parts, this.#authorizer);
   }
 
-  async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
+  async transact(command: Txn, options: TransactOptions = {}): Promise<TransactResult> {
     if (!isServedAsRead(command, options))
       return transactResult(await this.write(command, options));
     const parts = this.#parts;
@@ -130,8 +130,7 @@ export class Store implements KeyValues, Leases {
       required: this.#authorizer ? requiredPermissions(command) : [],
       workClass: "long",
       validate: () => this.#oldValues?.checkCommand(command),
-      bytes: () => expectedResultBytes(parts, command),
-      query: (_state, scope) => readTxn(parts, command, scope),
+      query: (_state, scope) => readTxn(parts, command, scope, options.formOf),
     });
   }
 

@@ -11,7 +11,6 @@ import {
 } from "@caucus/kv";
 import type { KeyValues } from "../api/key-values.ts";
 import { contextOf, UNFINISHED } from "../api/request-context.ts";
-import type { KeyPages } from "../pages/key-pages.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { type Authorizer, checkAnewBy } from "./authorizer.ts";
 import { checkedCommand, overheadBytes } from "./commands.ts";
@@ -23,7 +22,6 @@ import type { WriteOutcome } from "./write-reply.ts";
 import type { WriteRouter } from "./write-router.ts";
 
 export interface WriterParts extends Pick<NodeContext, "deadlines">, DeferredWriteParts {
-  readonly pages: KeyPages;
   readonly stalls: Pick<NodeContext["stalls"], "arrivedMs">;
   /** Throws if the node can't serve requests now. */
   readonly require: (outcome?: "not_applied") => {
@@ -65,7 +63,7 @@ export function writerOf(
 
     try {
       let member = parts.require("not_applied");
-      const resultBytes = context.hold ? expectedResultBytes(parts, command) : 0;
+      const resultBytes = context.hold ? expectedResultBytes(state, command) : 0;
       const memory = context.hold?.(resultBytes);
       if (memory !== undefined) {
         await byDeadline(deadlines, deadlineMs, memory, noMemoryError);

@@ -35,6 +35,45 @@ export interface RowPage {
   readonly newest: number;
 }
 
+/** A number of records, and the bytes of their keys and values. */
+export interface RowTotal {
+  readonly keys: number;
+  readonly bytes: number;
+}
+
+/** The most that a {@link RowChoice} may hold. */
+export const CHOSEN_BYTES_MAX: number = 256 * 1_024 * 1_024;
+
+/** Sorts or filters one range, of which it is given all rows. */
+export interface RowChoice {
+  readonly heldBytes: number;
+  /** Whether its limit leaves out a row. */
+  readonly hasMore: boolean;
+  /** Returns what the answer is now known to have, beyond what earlier calls have returned. */
+  add(page: Uint8Array, isLast: boolean): RowTotal;
+  /** The rows of the answer, once the last page is added. */
+  pieces(): Iterable<Uint8Array>;
+}
+
+/** How a transaction that only reads answers a range. */
+export interface RangeForm {
+  readonly format: RowFormat;
+  readonly choice?: RowChoice | undefined;
+}
+
+/** What a transaction has got. A range that was read in a {@link RangeForm} has `rows` instead of `entries`. */
+export interface RowResult {
+  readonly entries: readonly KeyEntry[];
+  readonly rows?: readonly Uint8Array[] | undefined;
+  /** Only beside `rows`: whether a limit has left out a record. */
+  readonly hasMore?: boolean;
+}
+
+/** For a format that has each item after its comma: the content of a JSON array. */
+export function withoutFirstComma(rows: readonly Uint8Array[]): Uint8Array[] {
+  return rows.filter(({ length }) => length > 0).map((each, at) => each.subarray(at > 0 ? 0 : 1));
+}
+
 export type PageEncoding<Page = unknown> =
   | { readonly format: PageFormat<never, Page>; readonly argument: unknown }
   | (RowPage extends Page ? RowFormat : never);

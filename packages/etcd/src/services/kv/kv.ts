@@ -23,7 +23,15 @@ import { type CompactionRequest, KV, type TxnRequest } from "../../generated/rpc
 import { keyValueOf, numberOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { RangeReader } from "./range-reader.ts";
-import { deleteOf, isSerializable, putOf, responsesOf, txnOf, writes } from "./transactions.ts";
+import {
+  deleteOf,
+  formOf,
+  isSerializable,
+  putOf,
+  responseOf,
+  txnOf,
+  writes,
+} from "./transactions.ts";
 
 const SWEEP_LOOK_MS = 50;
 
@@ -70,15 +78,8 @@ export function kvMethods(parts: ServiceParts): Method[] {
       async (request, call) => {
         const txn = txnOf(request, config.txnOperationsMax);
         if (hasDuplicateKey(txn)) throw etcdError("duplicate key given in txn request");
-        const result = isSerializable(request)
-          ? await call.caller.keyValues.transact(txn, { ...call.options, consistency: "local" })
-          : await transact(txn, call);
-        const { revision, succeeded } = result;
-        return {
-          header: member.header(revision),
-          succeeded,
-          responses: responsesOf(request, result, revision),
-        };
+        const result = await transact(txn, call, isSerializable(request));
+        return [member.encodedHeader(result.revision), ...responseOf(txn, result, result.revision)];
       },
     ),
     unary(
@@ -106,9 +107,17 @@ async function putKeeping(
   return { ...results[0], revision };
 }
 
-async function transact(txn: Txn, { caller, options }: CallContext): Promise<TransactResult> {
+async function transact(
+  txn: Txn,
+  { caller, options }: CallContext,
+  isLocal = false,
+): Promise<TransactResult> {
+  const consistency = isLocal ? "local" : "linearizable";
   try {
-    return await caller.keyValues.transact(txn, options);
+    return await caller.keyValues.transact(
+      txn,
+      Object.assign({ consistency, formOf } as const, options),
+    );
   } catch (thrown) {
     // Outside of a session, the only conflict without a reason is a put that keeps what is not there.
     const { code, reason } = CaucusError.from(thrown);

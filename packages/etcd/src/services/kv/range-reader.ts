@@ -1,8 +1,8 @@
 /** E2: answers a range of any size, at one revision (docs/design/long-answers.md). */
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { CaucusError, latin1, putNewest } from "@caucus/base";
-import { type KeyEntry, keyAfter, onKeys, rangeOf } from "@caucus/kv";
-import type { ListOptions, RowPage } from "@caucus/node";
+import { keyAfter, onKeys, rangeOf, withoutValue } from "@caucus/kv";
+import { CHOSEN_BYTES_MAX, type ListOptions, type RowPage } from "@caucus/node";
 import { type Built, type ListSource, PagedList, type ResponseMemory } from "@caucus/server";
 import { type Encoded, sizeOf } from "../../calls/exchange.ts";
 import { type CallContext, encode } from "../../calls/method.ts";
@@ -17,10 +17,12 @@ import { encodeKeyValues } from "../key-value-writer.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { ETCD_KVS, endOf, KVS, RANGE_LENGTH } from "./range-formats.ts";
 import { RangeQuery } from "./range-query.ts";
-import { chooseKeys, tooLarge } from "./sorted-range.ts";
+import type { ChosenRows } from "./row-choice.ts";
 
 /** What the libraries of gRPC and protobuf can take. */
 const MESSAGE_BYTES_MAX: number = 2 ** 31 - 1;
+/** Of a sorted or filtered range. Sorting blocks the node. */
+const CHOSEN_KEYS_MAX = 100_000;
 
 /** How many counts are remembered. Each belongs to a list that a client is paging through. */
 const COUNTS_MAX = 1_000;
@@ -96,12 +98,11 @@ export class RangeReader {
     const { keys } = query;
     if ("key" in keys) {
       const { record, revision } = await call.caller.keyValues.get(keys.key, options);
-      return this.#whole(query, record ? [{ key: keys.key, record }] : [], revision);
-    }
-    if (!query.isPlain) {
-      const list = new PagedList(entriesOf(reading));
-      const entries = await list.small();
-      return entries === undefined ? list.latest : this.#whole(query, entries, list.latest);
+      if (record === undefined || query.isCountOnly)
+        return [this.#header({ latest: revision }), endOf(record ? 1 : 0, false)];
+      const shown = query.needsValues ? record : withoutValue(record);
+      const row = encodeKeyValues(KVS, [{ key: keys.key, record: shown }]);
+      return this.#whole(query, row, { keys: 1, latest: revision });
     }
     if (query.isCountOnly) {
       const { count, revision } = await call.caller.keyValues.count(keys, options);
@@ -110,12 +111,13 @@ export class RangeReader {
     const list = new PagedList(pagesOf(reading));
     const page = await list.small();
     if (page === undefined) return list.latest;
+    if (!query.isPlain) return this.#whole(query, page.bytes, list);
     return [this.#header(list), page.bytes, await this.#end(reading, list, page.lastKey)];
   }
 
-  #whole(query: RangeQuery, entries: readonly KeyEntry[], latest: number): Encoded {
-    const { entries: shown, more } = query.answerOf(entries, entries.length);
-    return [this.#header({ latest }), encodeKeyValues(KVS, shown), endOf(entries.length, more)];
+  #whole(query: RangeQuery, page: Uint8Array, list: { keys: number; latest: number }): Encoded {
+    const { hasMore, rows } = query.answerOf(page, list.keys);
+    return [this.#header(list), ...rows, endOf(list.keys, hasMore)];
   }
 
   /** A message begins with its length. So what can't be gathered is measured first, and then streamed. */
@@ -147,11 +149,23 @@ export class RangeReader {
     return { revision: list.latest, pieces, rest, bytes };
   }
 
+  /** It is known only after its last page, so it can't be streamed. */
   async #sorted(reading: Reading, memory: ResponseMemory): Promise<BuiltRange> {
-    const list = new PagedList(entriesOf(reading), memory);
-    const pages = await list.pages();
-    const chosen = await chooseKeys(reading.query, pages, memory, this.#parts.server.config.slices);
-    const pieces = [this.#header(list), ...chosen.pieces, endOf(list.keys, chosen.more)];
+    const list = new PagedList(pagesOf(reading), memory);
+    const choice = reading.query.choice() as ChosenRows;
+    for await (const { bytes } of await list.pages()) {
+      choice.add(bytes, list.isDone);
+      if (choice.heldBytes > CHOSEN_BYTES_MAX)
+        throw tooLarge(`${CHOSEN_BYTES_MAX} bytes if it is sorted or filtered`);
+      if (choice.keys > CHOSEN_KEYS_MAX)
+        throw tooLarge(`${CHOSEN_KEYS_MAX} keys if it is sorted or filtered`);
+      memory.require(choice.heldBytes);
+    }
+    const [pieces, chosen] = [[this.#header(list)], choice.pieces()];
+    const copy = (): Uint8Array | undefined => chosen.next().value ?? undefined;
+    const { slices } = this.#parts.server.config;
+    for (let piece = copy(); piece; piece = await slices.call("long", copy)) pieces.push(piece);
+    pieces.push(endOf(list.keys, choice.hasMore));
     return { revision: list.latest, pieces, bytes: sizeOf(pieces) };
   }
 
@@ -226,13 +240,10 @@ function readingOf(request: RangeRequest, call: CallContext): Reading {
   return { query, call, options };
 }
 
-function entriesOf({ call, options, query }: Reading): ListSource<readonly KeyEntry[]> {
-  return { keyValues: call.caller.keyValues, range: rangeOf(query.keys), options };
-}
-
-function pagesOf({ call, options, query: { keys, limit } }: Reading): ListSource<RowPage> {
+function pagesOf({ call, options, query }: Reading): ListSource<RowPage> {
   const { keyValues } = call.caller;
-  return { keyValues, range: rangeOf(keys), options, limit, encoding: ETCD_KVS };
+  const limit = query.isPlain ? query.limit : Number.POSITIVE_INFINITY;
+  return { keyValues, range: rangeOf(query.keys), options, limit, encoding: ETCD_KVS };
 }
 
 /** If the client has asked for no revision, a compaction that overtakes the count is not its fault. */
@@ -252,6 +263,11 @@ async function repeated<Result>(query: RangeQuery, read: () => Promise<Result>):
 function streamMessageOf(answer: Encoded): Encoded {
   const head = new BinaryWriter().tag(1, WireType.LengthDelimited).uint32(sizeOf(answer));
   return [head.finish(), ...answer];
+}
+
+function tooLarge(limit: string): Status {
+  const message = `caucus: an answer can have at most ${limit}; read the range in pages, with a limit`;
+  return new Status("resourceExhausted", message);
 }
 
 function notStreamed(what: string): Status {

@@ -1,33 +1,39 @@
 /** Turns the transactions of etcd into those of the state, and their results into answers. */
-import { create, type MessageInitShape } from "@bufbuild/protobuf";
-import { WireType } from "@bufbuild/protobuf/wire";
 import { assert } from "@caucus/base";
 import type {
   BranchResult,
   DeleteKeys,
+  GetKeys,
   KeyCondition,
   KeyOperation,
   OperationResult,
   PutKey,
   Txn,
 } from "@caucus/kv";
+import type { RangeForm, RowResult } from "@caucus/node";
+import { type Encoded, sizeOf } from "../../calls/exchange.ts";
 import { etcdError, Status } from "../../calls/status.ts";
 import {
   type Compare,
   Compare_CompareTarget,
   type DeleteRangeRequest,
   type PutRequest,
-  RangeResponseSchema,
   type RequestOp,
-  ResponseOpSchema,
   type TxnRequest,
 } from "../../generated/rpc_pb.ts";
-import { encodeKeyValues } from "../key-value-writer.ts";
-import { keyValueOf, leaseOf, numberOf, selectionOf } from "../keys.ts";
-import { endOf, KVS } from "./range-formats.ts";
+import { encodeKeyValues, writeField } from "../key-value-writer.ts";
+import { leaseOf, numberOf, selectionOf } from "../keys.ts";
+import { ETCD_KVS, endOf } from "./range-formats.ts";
 import { RangeQuery } from "./range-query.ts";
 
-type Response = MessageInitShape<typeof ResponseOpSchema>;
+interface RangeGet extends GetKeys {
+  readonly query: RangeQuery;
+}
+
+/** The fields of a ResponseOp. */
+const RESPONSE_FIELDS = { get: 1, put: 2, delete: 3, transact: 4 } as const;
+/** An inner transaction has an empty header. */
+const NO_HEADER: Uint8Array = Uint8Array.of(0x0a, 0);
 
 /** In the order of their numbers in etcd. */
 const COMPARISONS = ["equal", "greater", "less", "not-equal"] as const;
@@ -93,17 +99,12 @@ function conditionOf(compare: Compare): KeyCondition {
 function operationOf({ request }: RequestOp, operationsMax: number): KeyOperation {
   switch (request.case) {
     case "requestRange": {
-      const { isCountOnly, isPlain, keys, limit, needsValues, revision } = new RangeQuery(
-        request.value,
-      );
+      const query = new RangeQuery(request.value);
+      const { isCountOnly, isPlain, keys, needsValues, revision } = query;
       const returns = isCountOnly ? "count" : needsValues ? "records" : "keys";
-      return {
-        kind: "get",
-        keys,
-        revision,
-        returns,
-        limit: isPlain && limit < Infinity ? limit : 0,
-      };
+      const limit = isPlain && query.limit < Infinity ? query.limit : 0;
+      const get: RangeGet = { kind: "get", keys, revision, returns, limit, query };
+      return get;
     }
     case "requestPut":
       return putOf(request.value);
@@ -133,53 +134,55 @@ export function deleteOf(request: DeleteRangeRequest): DeleteKeys {
   return { kind: "delete", keys: selectionOf(request), returnPrevious: request.prevKv };
 }
 
-/** Each operation tells the revision that it has seen: the new one from the first change on. */
-export function responsesOf(request: TxnRequest, result: BranchResult, made: number): Response[] {
-  let revision = BigInt(changes(result) ? made - 1 : made);
-  /** All puts without a previous record have the same answer. */
-  let ofPut: Response | undefined;
-  const ofBranch = (
-    { failure, success }: TxnRequest,
-    { results, succeeded }: BranchResult,
-  ): Response[] =>
-    results.map((each, place) => {
-      const asked = (succeeded ? success : failure)[place]?.request;
-      if (each.kind === "transact") {
-        assert(asked?.case === "requestTxn", "results must follow their operations");
-        const value = {
-          header: {},
-          succeeded: each.succeeded,
-          responses: ofBranch(asked.value, each),
-        };
-        return { response: { case: "responseTxn", value } };
-      }
-      if (changes(each)) revision = BigInt(made);
-      const header = { revision };
-      if (each.kind === "get") {
-        assert(asked?.case === "requestRange", "results must follow their operations");
-        const query = new RangeQuery(asked.value);
-        const { count, entries, more } = query.answerOf(each.entries, each.count);
-        if (entries.length === 0)
-          return { response: { case: "responseRange", value: { header, count, more } } };
-        const value = create(RangeResponseSchema, { header });
-        // The library would take longer for each record than the whole read. It writes the first tag itself.
-        const kvs = encodeKeyValues(KVS, entries).subarray(1);
-        // It writes such fields last, but etcd has `more` and `count` after the records.
-        const data = Buffer.concat([kvs, endOf(Number(count), more)]);
-        value.$unknown = [{ no: KVS, wireType: WireType.LengthDelimited, data }];
-        return { response: { case: "responseRange", value } };
-      }
-      const previous = each.previous.map(keyValueOf);
-      if (each.kind === "put") {
-        const response = { case: "responsePut", value: { header, prevKv: previous[0] } } as const;
-        if (previous.length > 0) return { response };
-        ofPut ??= create(ResponseOpSchema, { response });
-        return ofPut;
-      }
-      const value = { header, deleted: BigInt(each.count), prevKvs: previous };
-      return { response: { case: "responseDeleteRange", value } };
-    });
-  return ofBranch(request, result);
+/** For the gets of {@link txnOf}. */
+export function formOf(get: GetKeys): RangeForm {
+  return { format: ETCD_KVS, choice: (get as RangeGet).query.choice() };
+}
+
+/**
+ * The fields of a TxnResponse after its header, each as one piece. The library would take longer for each record
+ * than the whole read. Each operation tells the revision that it has seen: the new one from the first change on.
+ */
+export function responseOf(txn: Txn, result: BranchResult, made: number): Encoded {
+  const headerAt = (revision: number): Uint8Array => nested(1, [number(3, revision)]);
+  const after = headerAt(made);
+  let header = changes(result) ? headerAt(made - 1) : after;
+  const fieldsOf = (asked: KeyOperation | undefined, each: OperationResult): Encoded => {
+    if (each.kind === "transact") {
+      assert(asked?.kind === "transact", "results must follow their operations");
+      return [NO_HEADER, ...ofBranch(asked, each)];
+    }
+    if (changes(each)) header = after;
+    if (each.kind === "put") return [header, encodeKeyValues(2, each.previous)];
+    if (each.kind === "delete")
+      return [header, number(2, each.count), encodeKeyValues(3, each.previous)];
+    const read: RowResult = each;
+    const { hasMore = false, rows = [] } = read.rows
+      ? read
+      : (asked as RangeGet).query.answerOf(ETCD_KVS.run(each.entries).bytes, each.count);
+    return [header, ...rows, endOf(each.count, hasMore)];
+  };
+  const ofBranch = ({ failure, success }: Txn, { results, succeeded }: BranchResult): Encoded => [
+    number(2, Number(succeeded)),
+    ...results.map((each, place) => {
+      const fields = fieldsOf((succeeded ? success : failure)[place], each);
+      return nested(3, [lengthOf(RESPONSE_FIELDS[each.kind], fields), ...fields]);
+    }),
+  ];
+  return ofBranch(txn, result);
+}
+
+function number(field: number, value: number, wireType = 0): Uint8Array {
+  const bytes = Buffer.allocUnsafe(10);
+  return bytes.subarray(0, writeField(bytes, 0, (field << 3) | wireType, value));
+}
+
+function lengthOf(field: number, fields: Encoded): Uint8Array {
+  return number(field, sizeOf(fields), 2);
+}
+
+function nested(field: number, fields: Encoded): Uint8Array {
+  return Buffer.concat([lengthOf(field, fields), ...fields]);
 }
 
 function changes(result: OperationResult): boolean {

@@ -1,6 +1,6 @@
 /** Records as our API shows them. Reader threads load this module. */
 import { isUtf8 } from "node:buffer";
-import type { ListEntryBody, RecordBody, StoredBody } from "@caucus/api";
+import type { ListEntryBody, RecordBody, StoredBody, TxnRecordBody } from "@caucus/api";
 import type { KeyEntry, KeyRecord } from "@caucus/node";
 import { type RowFormat, textRows } from "@caucus/node/page-format";
 
@@ -57,6 +57,29 @@ export const JSON_LINES: RowFormat = {
   name: "JSON_LINES",
   run: (entries) => textRows(entries.map((entry) => `${JSON.stringify(entryBody(entry))}\n`)),
 };
+
+/** The records of a transaction, like `JSON_ITEMS`. */
+export const TXN_RECORDS: RowFormat = {
+  module: import.meta.url,
+  name: "TXN_RECORDS",
+  run: (entries) => textRows(entries.map((entry) => `,${JSON.stringify(txnRecord(entry, true))}`)),
+};
+
+export const TXN_KEYS: RowFormat = {
+  module: import.meta.url,
+  name: "TXN_KEYS",
+  run: (entries) => textRows(entries.map((entry) => `,${JSON.stringify(txnRecord(entry, false))}`)),
+};
+
+function txnRecord({ key, record }: KeyEntry, hasValue: boolean): TxnRecordBody {
+  const { encoding, value } = textOrBase64(key);
+  return Object.assign(
+    { key: value, key_encoding: encoding },
+    hasValue ? textOrBase64(record.value) : {},
+    metadataOf(record),
+    { lease: String(record.lease) },
+  );
+}
 
 function entryBody({ key, record }: KeyEntry): ListEntryBody {
   const { encoding, value } = textOrBase64(key);

@@ -1,43 +1,34 @@
-/** Turns the result of a transaction into the answer of `POST /api/txn`. */
-import type { TxnAnswerBody, TxnRecordBody, TxnResultBody } from "@caucus/api";
-import { assertNever } from "@caucus/base";
-import type { KeyEntry, OperationResult, TransactResult } from "@caucus/node";
-import { metadataOf, textOrBase64 } from "../keys/record-json.ts";
+/** Turns the result of a transaction into the answer of `POST /api/txn`, a `TxnAnswerBody`. */
+import type { GetKeys, OperationResult, RangeForm, RowResult, TransactResult } from "@caucus/node";
+import { withoutFirstComma } from "@caucus/node/page-format";
+import { TXN_KEYS, TXN_RECORDS } from "../keys/record-json.ts";
 
-export function answerOfTransact(result: TransactResult): TxnAnswerBody {
+export function formOf({ returns }: GetKeys): RangeForm {
+  return { format: returns === "records" ? TXN_RECORDS : TXN_KEYS };
+}
+
+export function answerOfTransact(result: TransactResult): Buffer {
   const { isComplete, results, revision, succeeded } = result;
-  return { succeeded, revision, complete: isComplete, results: results.map(resultBody) };
-}
-
-function resultBody(result: OperationResult): TxnResultBody {
-  switch (result.kind) {
-    case "get": {
-      const records = result.entries.map((entry) => recordBody(entry, result.hasValues));
-      return { op: "get", count: result.count, records };
+  const pieces: Uint8Array[] = [];
+  const write = (text: string): unknown => pieces.push(Buffer.from(text));
+  const writeResult = (each: OperationResult, at: number): void => {
+    const comma = at > 0 ? "," : "";
+    if (each.kind === "transact") {
+      const txn = `{"succeeded":${each.succeeded},"results":[`;
+      write(`${comma}{"op":"txn","count":${each.results.length},"records":[],"txn":${txn}`);
+      each.results.forEach(writeResult);
+      write("]}}");
+      return;
     }
-    case "put":
-      return { op: "put", count: 1, records: result.previous.map((entry) => recordBody(entry)) };
-    case "delete": {
-      const records = result.previous.map((entry) => recordBody(entry));
-      return { op: "delete", count: result.count, records };
-    }
-    case "transact": {
-      const results = result.results.map(resultBody);
-      const txn = { succeeded: result.succeeded, results };
-      return { op: "txn", count: results.length, records: [], txn };
-    }
-    default:
-      return assertNever(result);
-  }
-}
-
-function recordBody({ key, record }: KeyEntry, hasValue = true): TxnRecordBody {
-  const { encoding: keyEncoding, value: text } = textOrBase64(key);
-  return {
-    key: text,
-    key_encoding: keyEncoding,
-    ...(hasValue ? textOrBase64(record.value) : {}),
-    ...metadataOf(record),
-    lease: String(record.lease),
+    const { entries, rows }: RowResult = each.kind === "get" ? each : { entries: each.previous };
+    const format = each.kind === "get" && !each.hasValues ? TXN_KEYS : TXN_RECORDS;
+    const count = each.kind === "put" ? 1 : each.count;
+    write(`${comma}{"op":"${each.kind}","count":${count},"records":[`);
+    pieces.push(...withoutFirstComma(rows ?? [format.run(entries).bytes]));
+    write("]}");
   };
+  write(`{"succeeded":${succeeded},"revision":${revision},"complete":${isComplete},"results":[`);
+  results.forEach(writeResult);
+  write("]}");
+  return Buffer.concat(pieces);
 }

@@ -8,23 +8,23 @@ import type { RouteContext } from "../../route-context.ts";
 import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { toTransact } from "./transaction-input.ts";
-import { answerOfTransact } from "./transaction-output.ts";
+import { answerOfTransact, formOf } from "./transaction-output.ts";
 
 export function registerTransactionRoutes(app: TypedApp, context: RouteContext): void {
   const { config } = context;
   app.post(
     "/api/txn",
     { access: "credential", kind: "plain", schema: txnSchema, bodyLimit: config.bodyLimitBytes },
-    async (request) => {
+    async (request, reply) => {
       // Transactions within others have the schema of the body.
       const validate = request.getValidationFunction("body");
       assert(validate !== undefined, "the route has a schema for its body");
       const check = (body: object): body is TxnBody => validate(body);
       const command = toTransact(request.body, { check, errors: () => validate.errors ?? [] });
       request.context.key = firstKeyOf(command);
-      return answerOfTransact(
-        await request.caller.keyValues.transact(command, writeOptions(request, config)),
-      );
+      const options = Object.assign(writeOptions(request, config), { formOf });
+      const result = await request.caller.keyValues.transact(command, options);
+      return reply.type("application/json; charset=utf-8").send(answerOfTransact(result) as never);
     },
   );
   app.post("/api/sessions", plain("credential", openSessionSchema), async (request) => {

@@ -69,7 +69,12 @@ export class TxnLimits {
 
   /** Counts a record of the result. */
   answer(key: Uint8Array, record: KeyRecord): boolean {
-    this.#resultBytes += answerBytes(key, record);
+    return this.answerAll(1, key.length + record.value.length);
+  }
+
+  /** Counts records of the result, whose keys and values have `bytes` together. */
+  answerAll(records: number, bytes: number): boolean {
+    this.#resultBytes += RECORD_BYTES * records + bytes;
     if (this.#resultBytes <= COMMAND_BYTES_MAX) return true;
     const message = `the result must have at most ${COMMAND_BYTES_MAX} bytes; nothing was executed`;
     return this.refuse("too-many-keys", message);
