@@ -248,7 +248,7 @@ export {
   type StoredPassword,
   type TokenRecord,
 } from "./model/auth-command.ts";
-export { ChangeMap, scanThrough } from "./model/change-set.ts";
+export { ChangeMap, keepsTally, scanThrough } from "./model/change-set.ts";
 export {
   COMMAND_BYTES_MAX,
   type Command,

@@ -10,10 +10,10 @@ import { MapStateStore } from "./map-state-store.ts";
 
 const NOTHING = new Uint8Array(0);
 
-function newState(): PendingState {
+function newState(level = 3): PendingState {
   const state = new PendingState(new MapStateStore());
-  apply(state, { kind: "report-state-level", level: 3, members: ["a"] });
-  apply(state, { kind: "raise-state-level", level: 3, members: ["a"] });
+  apply(state, { kind: "report-state-level", level, members: ["a"] });
+  apply(state, { kind: "raise-state-level", level, members: ["a"] });
   return state;
 }
 
@@ -119,4 +119,29 @@ test("K62: the size of a transaction is limited, and so is the number of keys th
     assert.ok(refused.kind === "refused" && refused.reason === "too-many-keys", refused.kind);
     assert.match(refused.message, /must hold at most 100000 keys together; nothing was executed/);
   }
+});
+
+test("K62: from state level 16, keys that a get only counts are in no limit of bytes", () => {
+  const outcomesAt = (level: number): (number | string)[] => {
+    const names = Array.from({ length: 1_000 }, (_, at) => `k${at}`.padEnd(3_000, "."));
+    const state = newState(level);
+    apply(state, run(names.map((name) => put(name))));
+    const [count, first] = [get("k", "l", "count"), { ...get("k", "l"), limit: 1 }];
+    const repeated: readonly (readonly [KeyOperation, number])[] = [
+      [count, 17],
+      [first, 17],
+      [{ ...count, revision: 2 } as KeyOperation, 17],
+      [count, 1_001],
+    ];
+    return repeated.map(([operation, times]) => {
+      const result = apply(state, run([...Array(times).fill(operation), put("other")]));
+      if (result.kind === "refused") return result.message.replace(/ together.*/, "");
+      assert.ok(result.kind === "transact" && result.results[16]?.kind === "get");
+      return result.results[16].count;
+    });
+  };
+  const ofBytes = "the keys in the ranges must have at most 50331648 bytes";
+  const ofKeys = "the ranges must hold at most 1000000 keys";
+  assert.deepEqual(outcomesAt(15), [ofBytes, ofBytes, ofBytes, ofBytes]);
+  assert.deepEqual(outcomesAt(16), [1_000, 1_000, ofBytes, ofKeys]);
 });

@@ -1,5 +1,5 @@
 import { latin1, type Steps } from "@caucus/base";
-import { ChangeMap, scanThrough } from "../model/change-set.ts";
+import { ChangeMap, keepsTally, scanThrough } from "../model/change-set.ts";
 import { COUNTERS_KEY } from "../model/key-layout.ts";
 import type { KeyRange } from "../model/key-range.ts";
 import { PackedChanges } from "../model/packed-changes.ts";
@@ -11,6 +11,7 @@ import {
   type StateRange,
   type StateReader,
   type StateRecord,
+  type Tally,
 } from "../model/state-store.ts";
 import { THRESHOLDS } from "../model/thresholds.ts";
 import { countersIn, countersRecord } from "../wire/state-codec.ts";
@@ -149,6 +150,15 @@ export class PendingState implements StateReader {
     this.guard?.scans(range);
     if (this.changeSet().size === 0) return this.#scanBase(range);
     return scanThrough(this.#pass(range), (part) => this.#scanBase(part), range);
+  }
+
+  tally(range: StateRange): Tally | undefined {
+    this.guard?.scans(range);
+    const found = this.#base.tally?.(range);
+    const has = (key: Uint8Array): boolean => this.#base.get(key) !== undefined;
+    if (found === undefined || !keepsTally(this.changeSet(), range, found, has)) return undefined;
+    this.#workBytes += found.count * heldBytes(range.from, undefined);
+    return found;
   }
 
   /** Returns the changes for one StateStore.write, with at most one per key. */

@@ -1,7 +1,7 @@
 /** Changes that lie on top of a state, and how a scan reads through them. */
 import { compareTexts, latin1, lowerBound } from "@caucus/base";
 import { compareBytes, type KeyRange, keyAfter } from "./key-range.ts";
-import type { ChangeSet, StateChange, StateRange, StateRecord } from "./state-store.ts";
+import type { ChangeSet, StateChange, StateRange, StateRecord, Tally } from "./state-store.ts";
 
 /**
  * If fewer than one in this many keys are new, they are inserted one by one. If every command scans,
@@ -65,6 +65,17 @@ export class ChangeMap implements ChangeSet {
     }
     return this.#ordered;
   }
+}
+
+/** Whether the changes only overwrite keys that were counted below them. `has` may deny a key if it is unsure. */
+export function keepsTally(
+  changes: ChangeSet,
+  { from, limit, to }: StateRange,
+  { count, last }: Tally,
+  has: (key: Uint8Array) => boolean,
+): boolean {
+  const counted = { from, to: last && count === limit ? keyAfter(last) : to };
+  return changes.between(counted).every(({ key, value }) => value !== undefined && has(key));
 }
 
 /** Scans a state with changes on top. `changes` are those of the range, in order. */

@@ -85,6 +85,8 @@ export const STATE_LEVEL = {
   recordedRemovals: 16,
   /** Also 0.11.0: a change of a quota can keep one of its limits. */
   keptLimits: 16,
+  /** Also 0.11.0: the keys that a get only counts don't count in a transaction's limits of bytes (K62). */
+  countedKeys: 16,
 } as const;
 
 /** The newest state level that this build knows. */

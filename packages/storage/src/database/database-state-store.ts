@@ -3,7 +3,6 @@ import {
   type ChangeSet,
   heldBytes,
   type KeyRange,
-  keyAfter,
   type StateChange,
   type StateInstall,
   type StateRange,
@@ -125,11 +124,10 @@ export class DatabaseStateStore implements StateStore {
     return new StateScans({
       getMany: (keys, texts) => this.getMany(keys, texts),
       scan: (range) => this.#overlay.scan(range, scanStored),
-      // Only the database counts, so the overlay must not touch the keys.
+      // Only the database counts, so the overlay must not change which keys exist.
       tally: (range) => {
         const stored = this.#stored.tally(this.#generation(), range);
-        const to = stored?.last && stored.count === range.limit ? keyAfter(stored.last) : range.to;
-        return stored && this.#overlay.touches({ from: range.from, to }) ? undefined : stored;
+        return stored && this.#overlay.keeps(range, stored) ? stored : undefined;
       },
     });
   }

@@ -42,6 +42,11 @@ export interface WriterDisk {
   freeBytes(): number;
 }
 
+export interface StoredTally extends Tally {
+  /** True only for a key that it has counted. A later read could not tell, since the writer thread goes on. */
+  readonly has?: (key: Uint8Array) => boolean;
+}
+
 /** Identifies an open database to the other threads of the process. */
 export type DatabaseHandle = bigint | string;
 
@@ -77,7 +82,12 @@ export interface Database {
     column: ColumnName,
   ): (from: Uint8Array, to: Uint8Array, pageBytes: number) => TextScan | undefined;
   /** Counts up to `limit` records of [from, to). Undefined if that is no faster than reading them. */
-  tally?(column: ColumnName, from: Uint8Array, to: Uint8Array, limit: number): Tally | undefined;
+  tally?(
+    column: ColumnName,
+    from: Uint8Array,
+    to: Uint8Array,
+    limit: number,
+  ): StoredTally | undefined;
   /**
    * Calls `page` with the values of [from, to) in key order, about `pageBytes` at a time. Stops
    * when `page` returns false or no values are left.

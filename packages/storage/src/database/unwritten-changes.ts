@@ -2,11 +2,13 @@ import {
   ChangeMap,
   type ChangeSet,
   type KeyRange,
+  keepsTally,
   type StateChange,
   type StateRange,
   type StateRecord,
   scanThrough,
 } from "@caucus/kv";
+import type { StoredTally } from "./engine.ts";
 
 /** Every read looks at every layer, so from this many on, small writes share one. */
 const LAYERS_MAX = 4;
@@ -59,8 +61,16 @@ export class UnwrittenChanges {
   }
 
   touches(range: KeyRange): boolean {
-    const all = [this.#gathered, ...this.#layers.map(({ changes }) => changes)];
-    return all.some((changes) => changes.between(range).next().done !== true);
+    return this.#all().some((changes) => changes.between(range).next().done !== true);
+  }
+
+  /** Whether what the database has counted in the range holds with these changes too. */
+  keeps(range: StateRange, stored: Required<StoredTally>): boolean {
+    return this.#all().every((changes) => keepsTally(changes, range, stored, stored.has));
+  }
+
+  #all(): readonly ChangeSet[] {
+    return [this.#gathered, ...this.#layers.map(({ changes }) => changes)];
   }
 
   scan(

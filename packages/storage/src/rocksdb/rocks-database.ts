@@ -1,11 +1,11 @@
 import { assert, MEMORY } from "@caucus/base";
-import type { Tally } from "@caucus/kv";
 import { DatabaseStateStore } from "../database/database-state-store.ts";
 import type {
   ColumnName,
   Database,
   DatabaseHandle,
   RowIterator,
+  StoredTally,
   TextScan,
 } from "../database/engine.ts";
 import { LOG_COLUMN, STATE_COLUMN } from "../database/key-layout.ts";
@@ -176,7 +176,7 @@ export class RocksDatabase implements Database {
   }
 
   /** The binding can't skip rows, but it makes a key into text at a fraction of a buffer's cost. */
-  tally(column: ColumnName, gte: Uint8Array, lt: Uint8Array, limit: number): Tally | undefined {
+  tally(column: ColumnName, gte: Uint8Array, lt: Uint8Array, limit: number): StoredTally | undefined {
     this.#assertOpen();
     const context = this.#binding.iterator_init(this.#context, {
       column: this.#columns[column],
@@ -191,7 +191,13 @@ export class RocksDatabase implements Database {
       const { rows } = this.#binding.iterator_nextv_sync<string>(context, limit);
       const last = rows.at(-2);
       if (last?.includes(NOT_UTF8)) return undefined;
-      return { count: rows.length / 2, last: last === undefined ? last : Buffer.from(last) };
+      let texts: Set<string | undefined> | undefined;
+      const has = ({ buffer, byteOffset, length }: Uint8Array): boolean => {
+        const text = Buffer.from(buffer, byteOffset, length).toString();
+        texts ??= new Set(rows);
+        return texts.has(text) && !text.includes(NOT_UTF8);
+      };
+      return { count: rows.length / 2, last: last === undefined ? last : Buffer.from(last), has };
     } finally {
       this.#binding.iterator_close(context);
     }

@@ -9,13 +9,16 @@ import {
   versionKey,
   versionsEnd,
 } from "../../model/key-layout.ts";
-import { compareBytes, type KeyRange, type KeySelection, rangeOf } from "../../model/key-range.ts";
+import { compareBytes, type KeyRange, type KeySelection, keyAfter, rangeOf } from "../../model/key-range.ts";
 import type { StoredRecord } from "../../model/record.ts";
 import type { StateReader, StateRecord } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { readerAt } from "../deletions/open-deletion.ts";
 import { writtenBy } from "../history/history.ts";
 import { RowCursor } from "./row-cursor.ts";
+
+/** A count of so many keys takes about a quarter of a millisecond. */
+const TALLIED_KEYS = 512;
 
 /** A key, and the record that it has or had; undefined if it did not exist. */
 export interface FoundKey {
@@ -79,6 +82,24 @@ export function* findRows(
   const bounds = dataBounds(from, to);
   const cursor = new RowCursor(reader, bounds.to, wanted);
   for (let row = cursor.seek(bounds.from); row !== undefined; row = cursor.next()) yield row;
+  return undefined;
+}
+
+/** Counts the current keys of the range in parts, and decodes no record. */
+export function* countRows(reader: StateReader, range: KeyRange): Generator<number, undefined> {
+  const { from: start, to } = dataBounds(range.from, range.to);
+  for (let from = start; compareBytes(from, to) < 0; ) {
+    const found = reader.tally?.({ from, to, limit: TALLIED_KEYS });
+    const cursor = found ? undefined : new RowCursor(reader, to, TALLIED_KEYS);
+    let { count = 0, last } = found ?? {};
+    for (let row = cursor?.seek(from); row !== undefined; row = cursor?.next()) {
+      last = row.key;
+      if (++count === TALLIED_KEYS) break;
+    }
+    yield count;
+    if (last === undefined || count < TALLIED_KEYS) break;
+    from = keyAfter(last);
+  }
   return undefined;
 }
 

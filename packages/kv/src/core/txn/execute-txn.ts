@@ -6,7 +6,7 @@
 import { assertNever, finishSteps, type Steps } from "@caucus/base";
 import { COMMAND_BYTES_MAX } from "../../model/command.ts";
 import { dataBounds, dataKey, userKey } from "../../model/key-layout.ts";
-import { compareBytes, type KeySelection } from "../../model/key-range.ts";
+import { compareBytes, type KeyRange, type KeySelection, keyAfter } from "../../model/key-range.ts";
 import type { KeyEntry, KeyRecord, StoredRecord } from "../../model/record.ts";
 import type {
   BranchResult,
@@ -33,7 +33,7 @@ import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { deleteLoneRange } from "../deletions/sliced-deletion.ts";
 import { loneRangeOf } from "../deletions/slicing.ts";
 import { revisionProblem } from "../history/history.ts";
-import { type FoundKey, findRows, selectKeys } from "../keys/find-keys.ts";
+import { countRows, type FoundKey, findRows, selectKeys } from "../keys/find-keys.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import { completeRecord, withoutValue } from "../keys/key-records.ts";
 import { denialOfPuts } from "../leases/execute-leases.ts";
@@ -91,6 +91,7 @@ class TransactRun {
   readonly #changes: KeyChanges;
   readonly #puts: { readonly key: Uint8Array; readonly lease: bigint }[] = [];
   readonly #refusesEarly: boolean;
+  readonly #countsKeys: boolean;
   readonly limits: TxnLimits;
 
   constructor(state: StateReader, counters: StateCounters) {
@@ -98,6 +99,7 @@ class TransactRun {
     this.#now = new PendingState(state);
     this.#changes = new KeyChanges(this.#now, counters);
     this.#refusesEarly = counters.level >= STATE_LEVEL.slicedDeletions;
+    this.#countsKeys = counters.level >= STATE_LEVEL.countedKeys;
     this.limits = new TxnLimits(counters.level);
   }
 
@@ -176,6 +178,9 @@ class TransactRun {
     if (!this.#canRead(revision) || !this.limits.passDeleted(keys)) return { ...result, count };
     // A revision that is given is at most the current one, so the changes are not part of it.
     const reader = revision === undefined ? this.#now : this.#before;
+    // Only its record tells whether a key existed at a revision.
+    const range = this.#countsKeys && revision === undefined && !("key" in keys) && keys;
+    if (range && returns === "count") return { ...result, count: yield* this.#count(range) };
     for (const { key, stored } of this.#select(reader, keys, revision)) {
       if (!this.#look(key, stored, false)) break;
       yield heldBytes(key, stored?.value);
@@ -185,8 +190,23 @@ class TransactRun {
       const record = hasValues ? completeRecord(reader, key, stored) : withoutValue(stored);
       if (!this.limits.answer(key, record)) break;
       entries.push({ key, record });
+      if (!range || count !== limit) continue;
+      count += yield* this.#count({ from: keyAfter(key), to: range.to });
+      break;
     }
     return { ...result, count };
+  }
+
+  *#count(range: KeyRange): Steps<number> {
+    let count = 0;
+    for (const part of this.limits.undeleted(range)) {
+      for (const keys of countRows(this.#now, part)) {
+        if (!this.limits.pass(keys)) return count;
+        count += keys;
+        yield keys * heldBytes(part.from, undefined);
+      }
+    }
+    return count;
   }
 
   /** One scan would pass all keys that the transaction has deleted, and can't be interrupted. */

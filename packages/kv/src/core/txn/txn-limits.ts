@@ -47,6 +47,11 @@ export class TxnLimits {
     return this.refuse("too-many-keys", message);
   }
 
+  /** Counts keys of which the transaction needs only the number. */
+  pass(keys: number): boolean {
+    return this.#count(keys, 0);
+  }
+
   #count(keys: number, bytes: number): boolean {
     this.#keys += keys;
     this.#readBytes += bytes;

@@ -4,9 +4,8 @@ import {
   type KeyRange,
   type StateRange,
   type StateRecord,
-  type Tally,
 } from "@caucus/kv";
-import type { DatabaseReads, TextScan } from "../engine.ts";
+import type { DatabaseReads, StoredTally, TextScan } from "../engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, pooledStateKey } from "../key-layout.ts";
 
 const PAGE_RECORDS = 128;
@@ -62,10 +61,14 @@ export class StoredScans {
     return records;
   }
 
-  tally(generation: number, { from, limit, to }: StateRange): Tally | undefined {
+  tally(generation: number, { from, limit, to }: StateRange): Required<StoredTally> | undefined {
     const start = pooledStateKey(generation, from);
     const stored = this.#database.tally?.("state", start, endOf(generation, to), limit);
-    return stored && { count: stored.count, last: stored.last?.subarray(GENERATION_PREFIX_BYTES) };
+    const has = (key: Uint8Array): boolean =>
+      stored?.has?.(pooledStateKey(generation, key)) === true;
+    return (
+      stored && { count: stored.count, last: stored.last?.subarray(GENERATION_PREFIX_BYTES), has }
+    );
   }
 
   values(
