@@ -1,8 +1,11 @@
 /** Transactions of a token of Consul on a real node, below and at the level at which apply restricts them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { KeyValues } from "@caucus/node";
 import { startRegistryNode } from "./registry-node.ts";
 import { bearer, nobody, root, serveSecured } from "./secured-api.ts";
+
+type ConsulReads = KeyValues["consul"];
 
 const Rules = 'key_prefix "app/" { policy = "write" } key_prefix "app/x" { policy = "deny" }';
 
@@ -48,3 +51,38 @@ for (const level of [11, 12]) {
     );
   });
 }
+
+test("N362: a tree of many pages has the entries of its list, also if it is pretty", async (t) => {
+  const api = await serveSecured(t);
+  for (let at = 0; at < 30; at++)
+    await api.json(root, `PUT /v1/kv/app/${at}?flags=${2n ** 64n - 1n}`, "v".repeat(10_000));
+  const body = ["none/", "app/", "none/"].map((Key) => ({ KV: { Verb: "get-tree", Key } }));
+  const entries = (await api.ask(root, "GET /v1/kv/app/?recurse")).text.trim().slice(1, -1);
+  const wanted = `{"Results":[{"KV":${entries.replaceAll("},{", '}},{"KV":{')}}],"Errors":null,`;
+  for (const query of ["", "", "?pretty"]) {
+    const { text } = await api.ask(root, `PUT /v1/txn${query}`, body);
+    assert.equal(text.includes("\n    "), query !== "");
+    assert.equal(text.replaceAll(/\s/g, "").slice(0, wanted.length), wanted);
+  }
+});
+
+test("K144: a tree lacks the keys whose right is lost while it is read", async (t) => {
+  const api = await serveSecured(t);
+  const { ID } = await api.json(root, "PUT /v1/acl/policy", { Name: "app", Rules });
+  const { SecretID } = await api.json(root, "PUT /v1/acl/token", { Policies: [{ Name: "app" }] });
+  for (const key of ["a", "x", "z"]) await api.json(root, `PUT /v1/kv/app/${key}`, key);
+  const reads = Object.getPrototypeOf(api.data.consul) as ConsulReads;
+  const { transact } = reads;
+  t.mock.method(reads, "transact").mock.mockImplementationOnce(async function (
+    this: ConsulReads,
+    ...asked
+  ) {
+    const result = await transact.apply(this, asked);
+    const narrower = { Name: "app", Rules: `${Rules} key "app/z" { policy = "deny" }` };
+    await api.json(root, `PUT /v1/acl/policy/${ID}`, narrower);
+    return result;
+  });
+  const body = [{ KV: { Verb: "get-tree", Key: "app/" } }];
+  const { text } = await api.ask(bearer(String(SecretID)), "PUT /v1/txn", body);
+  assert.deepEqual(text.match(/app\/\w/g), ["app/a"]);
+});

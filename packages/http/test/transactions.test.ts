@@ -297,6 +297,31 @@ test("H71: after a compaction, a transaction reads its own put, which goes on co
   assert.equal(summary(reply), "4 yes; put 1; get 1 a=@2/4v3");
 });
 
+test("N362: ranges of many pages are answered as in a transaction that writes, also within another", async () => {
+  const api = await createApi();
+  for (let first = 1_000; first < 3_500; first += 500) {
+    const keys = Array.from({ length: 500 }, (_, at) => `k/${first + at}`);
+    await api.post("/api/txn", run(...keys.map((key) => put(key, `"é${key}`.repeat(20)))));
+  }
+  const gets = [
+    range("k/", "l"),
+    range("a", "b"),
+    nested(run(range("k/", "l", { returns: "keys", limit: 1_200 }), get("k/1000"))),
+    range("k/2", "l", { returns: "count" }),
+    range("k/", "l", { revision: 2, limit: 499 }),
+  ];
+  const written = (await api.post("/api/txn", run(...gets, remove("none")))).json();
+  const results = (written["results"] as readonly ResultFields[]).slice(0, -1);
+  const counts = results.map(({ count, records }) => `${records.length} of ${count}`);
+  assert.deepEqual(counts, ["2500 of 2500", "0 of 0", "0 of 2", "0 of 1500", "499 of 500"]);
+  for (const from of ["the database", "memory"])
+    assert.deepEqual(
+      (await api.post("/api/txn", run(...gets))).json(),
+      { ...written, results },
+      from,
+    );
+});
+
 test("H72: keys and values that are not text go through base64, both ways", async () => {
   const api = await createApi();
   const binary = { key: "/w==", key_encoding: "base64", value: "gA==", encoding: "base64" };

@@ -32,7 +32,8 @@ function apply(store: kv.StateStore, commands: readonly kv.Command[]): Buffer[] 
     assert.ok(outcome.kind === "applied" && outcome.result.kind !== "refused");
     return Buffer.from(kv.encodeResult(outcome.result));
   });
-  store.write(pending.changes());
+  // The engine gets such a write only in a later turn.
+  (store.writeBehind ?? store.write).call(store, pending.changes());
   return results;
 }
 
@@ -56,7 +57,7 @@ for (const engine of ENGINES) {
         ];
         const rng = createSeededRng(1);
         const below = (end: number): number => nextInteger(rng, end);
-        const get = (): kv.KeyOperation => ({
+        const get = (): kv.GetKeys => ({
           kind: "get",
           keys: { from: keyOf(below(600)), to: below(2) ? keyOf(600 + below(700)) : undefined },
           revision: undefined,
@@ -70,13 +71,19 @@ for (const engine of ENGINES) {
           const keys = { from: keyOf(at), to: keyOf(at + 1 + below(4)) };
           return { kind: "delete", keys, returnPrevious: false };
         };
+        const compare = (...batch: kv.Txn[]): void =>
+          assert.deepEqual(apply(access.store, batch), apply(plain, batch));
         try {
           fill(access.store, kv.STATE_LEVEL.countedKeys);
           fill(plain, kv.STATE_LEVEL.countedKeys - 1);
+          for (const ending of ENDINGS) {
+            await access.flush();
+            compare(txnOf([putOf(keyOf(600, ending))]));
+            compare(txnOf([{ ...get(), keys: { from: keyOf(590), to: keyOf(610) }, limit: 1 }]));
+          }
           for (let round = 0; round < 120; round++) {
             if (round % 2 === 0) await access.flush();
-            const batch = [txnOf([get(), change(), txnOf([get()])]), txnOf([get(), change()])];
-            assert.deepEqual(apply(access.store, batch), apply(plain, batch), `round ${round}`);
+            compare(txnOf([get(), change(), txnOf([get()])]), txnOf([get(), change()]));
           }
         } finally {
           await storage.close();
