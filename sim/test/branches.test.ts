@@ -39,6 +39,7 @@ const BRANCHES: Readonly<Record<string, readonly string[]>> = {
     "bytesLeft <= 0",
     "quick !== undefined",
   ],
+  "kv/core/keys/find-keys": ["from = keyAfter(last)"],
   "kv/core/txn/txn-limits": ["overlap(part, range)"],
   "node/pages/segments": ["count += segment.count", "this.bytes > bytesMax"],
   "node/replica/kv-state-machine": [

@@ -42,6 +42,7 @@ export function lowThresholds(seed: number): Thresholds {
       paceMsPerWatch: dice.pick([0, 0.5, 20]),
       cacheBytes: dice.pick([2_000, 20_000, 1_000_000]),
     },
+    txnCountedKeys: dice.pick([1, 2, 4]),
   };
 }
 

@@ -8,6 +8,8 @@ export interface Thresholds {
   pieceRows: number;
   /** The least work in a step of a transaction. A step passes through five generators, too many for each key. */
   txnStepWorkMin: number;
+  /** A transaction counts so many keys in one step, which takes less than a millisecond. */
+  txnCountedKeys: number;
   /** N181: after this much work on one entry, those before it are applied and answered without it. */
   delayingWorkBytesMax: number;
   /**
@@ -79,6 +81,7 @@ export const THRESHOLDS: Thresholds = {
   leafChangesMax: 512,
   pieceRows: 500,
   txnStepWorkMin: 16 * 1_024,
+  txnCountedKeys: 512,
   delayingWorkBytesMax: 2 * 1_024 * 1_024,
   batchWorkBytesMax: 16 * 1_024 * 1_024,
   recentRevisionsMax: 128,

@@ -43,9 +43,9 @@ function matching(entries: readonly KeyEntry[], rules: ChoiceRules): KeyEntry[] 
     .toSorted((a, b) => (isDescending ? compare(b, a) : compare(a, b)));
 }
 
-test("E42: the chosen rows are those of sorting and filtering the records, however they are paged", () => {
+test("E42: the chosen rows are those of sorting and filtering the records, however they are paged", async () => {
   const pages = fc.array(fc.array(RECORD), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(pages, RULES, (records, rules) => {
       const [choice, all, total] = [new ChosenRows(rules), [] as KeyEntry[], { keys: 0, bytes: 0 }];
       for (const [number, page] of records.entries()) {

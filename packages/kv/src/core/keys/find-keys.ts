@@ -12,13 +12,11 @@ import {
 import { compareBytes, type KeyRange, type KeySelection, keyAfter, rangeOf } from "../../model/key-range.ts";
 import type { StoredRecord } from "../../model/record.ts";
 import type { StateReader, StateRecord } from "../../model/state-store.ts";
+import { THRESHOLDS } from "../../model/thresholds.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { readerAt } from "../deletions/open-deletion.ts";
 import { writtenBy } from "../history/history.ts";
 import { RowCursor } from "./row-cursor.ts";
-
-/** A count of so many keys takes about a quarter of a millisecond. */
-const TALLIED_KEYS = 512;
 
 /** A key, and the record that it has or had; undefined if it did not exist. */
 export interface FoundKey {
@@ -87,17 +85,18 @@ export function* findRows(
 
 /** Counts the current keys of the range in parts, and decodes no record. */
 export function* countRows(reader: StateReader, range: KeyRange): Generator<number, undefined> {
+  const limit = THRESHOLDS.txnCountedKeys;
   const { from: start, to } = dataBounds(range.from, range.to);
   for (let from = start; compareBytes(from, to) < 0; ) {
-    const found = reader.tally?.({ from, to, limit: TALLIED_KEYS });
-    const cursor = found ? undefined : new RowCursor(reader, to, TALLIED_KEYS);
+    const found = reader.tally?.({ from, to, limit });
+    const cursor = found ? undefined : new RowCursor(reader, to, limit);
     let { count = 0, last } = found ?? {};
     for (let row = cursor?.seek(from); row !== undefined; row = cursor?.next()) {
       last = row.key;
-      if (++count === TALLIED_KEYS) break;
+      if (++count === limit) break;
     }
     yield count;
-    if (last === undefined || count < TALLIED_KEYS) break;
+    if (last === undefined || count < limit) break;
     from = keyAfter(last);
   }
   return undefined;
