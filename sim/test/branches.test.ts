@@ -37,9 +37,8 @@ const BRANCHES: Readonly<Record<string, readonly string[]>> = {
     "isWithinReach(deletion, range)",
     "values.length > 0",
     "bytesLeft <= 0",
-    "quick !== undefined",
   ],
-  "kv/core/keys/find-keys": ["from = keyAfter(last)"],
+  "kv/core/keys/find-keys": ["from = keyAfter(last)", "quick !== undefined"],
   "kv/core/txn/txn-limits": ["overlap(part, range)"],
   "node/pages/segments": ["count += segment.count", "this.bytes > bytesMax"],
   "node/replica/kv-state-machine": [

@@ -11,7 +11,7 @@ import {
 } from "../../model/key-layout.ts";
 import { compareBytes, type KeyRange, type KeySelection, keyAfter, rangeOf } from "../../model/key-range.ts";
 import type { StoredRecord } from "../../model/record.ts";
-import type { StateReader, StateRecord } from "../../model/state-store.ts";
+import type { StateRange, StateReader, StateRecord, Tally } from "../../model/state-store.ts";
 import { THRESHOLDS } from "../../model/thresholds.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { readerAt } from "../deletions/open-deletion.ts";
@@ -88,18 +88,31 @@ export function* countRows(reader: StateReader, range: KeyRange): Generator<numb
   const limit = THRESHOLDS.txnCountedKeys;
   const { from: start, to } = dataBounds(range.from, range.to);
   for (let from = start; compareBytes(from, to) < 0; ) {
-    const found = reader.tally?.({ from, to, limit });
-    const cursor = found ? undefined : new RowCursor(reader, to, limit);
-    let { count = 0, last } = found ?? {};
-    for (let row = cursor?.seek(from); row !== undefined; row = cursor?.next()) {
-      last = row.key;
-      if (++count === limit) break;
-    }
+    const { count, last } = tally(reader, { from, to, limit });
     yield count;
     if (last === undefined || count < limit) break;
     from = keyAfter(last);
   }
   return undefined;
+}
+
+/** Records that were written below state level 3 have up to 1 MiB, so scans read few at once. */
+const SCAN_ROWS = 64;
+
+/** Counts the first rows of the range, without their records if the engine can. */
+export function tally(state: StateReader, range: StateRange): Tally {
+  const quick = state.tally?.(range);
+  if (quick !== undefined) return quick;
+  let count = 0;
+  let last: Uint8Array | undefined;
+  for (let isAtEnd = false; !isAtEnd && count < range.limit;) {
+    const limit = Math.min(SCAN_ROWS, range.limit - count);
+    const rows = state.scan({ from: last ? keyAfter(last) : range.from, to: range.to, limit });
+    count += rows.length;
+    last = rows.at(-1)?.key ?? last;
+    isAtEnd = rows.length < limit;
+  }
+  return { count, last };
 }
 
 /** The key of a current row, with its record if that was written by `revision`. */

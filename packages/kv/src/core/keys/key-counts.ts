@@ -6,19 +6,13 @@
 import { partitionPoint, type Steps } from "@caucus/base";
 import { dataBounds, eventsKey, parseEventsKey, userKey } from "../../model/key-layout.ts";
 import { compareBytes, isInside, type KeyRange, keyAfter } from "../../model/key-range.ts";
-import {
-  heldBytes,
-  type StateRange,
-  type StateReader,
-  type Tally,
-} from "../../model/state-store.ts";
+import { heldBytes, type StateReader } from "../../model/state-store.ts";
 import { visitGrowth } from "../../wire/record-codec.ts";
 import { isWithinReach, openDeletion } from "../deletions/open-deletion.ts";
 import { type EventPlace, eventRows } from "../history/history.ts";
+import { tally } from "./find-keys.ts";
 import { currentRevision, listRecords } from "./query.ts";
 
-/** Records that were written below state level 3 have up to 1 MiB, so scans read few at once. */
-const SCAN_ROWS = 64;
 /** Reading so many bytes of events costs about as much as counting a key. */
 const STEP_BYTES_PER_KEY = 400;
 
@@ -144,19 +138,4 @@ function* countListed(state: StateReader, query: CountQuery): Steps<number> {
 /** Undefined is the end of the key space. */
 function isBefore(key: Uint8Array, end: Uint8Array | undefined): boolean {
   return end === undefined || compareBytes(key, end) < 0;
-}
-
-function tally(state: StateReader, range: StateRange): Tally {
-  const quick = state.tally?.(range);
-  if (quick !== undefined) return quick;
-  let count = 0;
-  let last: Uint8Array | undefined;
-  for (let isAtEnd = false; !isAtEnd && count < range.limit;) {
-    const limit = Math.min(SCAN_ROWS, range.limit - count);
-    const rows = state.scan({ from: last ? keyAfter(last) : range.from, to: range.to, limit });
-    count += rows.length;
-    last = rows.at(-1)?.key ?? last;
-    isAtEnd = rows.length < limit;
-  }
-  return { count, last };
 }
