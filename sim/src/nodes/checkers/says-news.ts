@@ -13,6 +13,10 @@ const TIMES_MAX = 2;
 export function saysNews(report: Report): NodesChecker {
   const said = new Map<string, readonly { readonly text: string; readonly atMs: number }[]>();
   return {
+    // A new process can't know what the last one has said.
+    started({ key }) {
+      for (const sentence of said.keys()) if (sentence.startsWith(`${key} `)) said.delete(sentence);
+    },
     says({ key, label }, text, nowMs) {
       const timeless = text.replace(/\d+(\.\d+)?(?= m?s\b)/g, "some");
       if (timeless === text) return;
