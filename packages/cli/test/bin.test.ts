@@ -12,6 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { pathToFileURL } from "node:url";
 import { CAUCUS_BIN } from "../testing/caucus-process.ts";
 import { scratchFolder } from "../testing/index.ts";
 
@@ -90,6 +91,18 @@ test("V8 accepts the cached code of the build, which has that of requests", () =
   assert.equal(`${ran.stdout}`, "false\n");
   // The cache has the texts of the functions that have run, and this one ends a range of etcd.
   assert.ok(readFileSync(`${code}`).includes("contradicts a scan"));
+});
+
+test("the modules of a node's bundle leave V8 room for the shapes of other objects", () => {
+  // Before a full collection has freed them, no further shape with one property would be shared.
+  const program = `const make = () => Object.assign({ first_of_this_test: 1 }, { second: 2 });
+    process.on("exit", () => console.log("shared:", %HaveSameMap(make(), make())));
+    process.argv = [process.execPath, "caucus", "node", "--help"];
+    vm.runInThisContext(fs.readFileSync(new URL(process.env.BUNDLE), "utf8"))(process.env.BUNDLE);`;
+  const BUNDLE = pathToFileURL(join(CAUCUS_BIN, "../../../..", NODE_BUNDLE)).href;
+  const flags = ["--allow-natives-syntax", "--initial-old-space-size=512"];
+  const ran = spawnSync(process.execPath, [...flags, "-e", program], { env: { BUNDLE } });
+  assert.match(`${ran.stdout}${ran.stderr}`, /^shared: true$/m);
 });
 
 test("the command refuses an older Node.js, and names the one that it needs", () => {

@@ -2,7 +2,7 @@
  * A step of the build. Node.js needs about a millisecond to load a module, `caucus kv get` has
  * eighty, and `caucus node` more than a thousand. So each becomes one file (docs/design/toolchain.md).
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { basename, dirname, join, relative, sep } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -147,9 +147,15 @@ await build({
   plugins: [BUILT_INS, OTHER_COMMANDS, KNOWN_VARIABLES, ORIGINS],
 });
 
+// esbuild wraps each module in an object whose only property is its path. V8 records at most 1,536 shapes that follow
+// from one, and these would take all. Objects that begin with one property, such as protobuf's, would then each get a
+// shape of their own, which makes a get over gRPC half as expensive again.
+const MODULE_NAME = /(?<=__(?:esm|commonJS)\s*\(\s*\{\s*(?:async\s*)?)"[^"]*"/g;
+const text = readFileSync(NODE_BUNDLE, "utf8").replaceAll(MODULE_NAME, " module");
+writeFileSync(NODE_BUNDLE, text);
+
 // One character beyond ASCII would make V8 keep the whole text with two bytes for each.
-const lines = readFileSync(NODE_BUNDLE, "utf8").split("\n");
-const wide = lines.find((line) => /\P{ASCII}/u.test(line));
+const wide = text.split("\n").find((line) => /\P{ASCII}/u.test(line));
 if (wide !== undefined) throw new Error(`the bundle of a node must be ASCII; escape: ${wide}`);
 
 await build({
