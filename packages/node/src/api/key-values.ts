@@ -3,7 +3,6 @@
 import type {
   Command,
   ExecutedResult,
-  GetKeys,
   KeyEntry,
   KeyRange,
   KeyRecord,
@@ -15,7 +14,7 @@ import type {
   Txn,
 } from "@caucus/kv";
 import type { LogIndex, Term } from "@caucus/raft";
-import type { PageEncoding, RangeForm } from "../runtime/page-format.ts";
+import type { FormOf, PageEncoding } from "../runtime/page-format.ts";
 import type { Readers, ReadTask } from "../runtime/readers.ts";
 import type { ConsulReads } from "./consul-reads.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
@@ -95,7 +94,7 @@ export interface HistoryReading extends HistoryStatus {
 
 export interface TransactOptions extends WriteOptions, Pick<ReadOptions, "consistency"> {
   /** @internal If the transaction is served as a read, its ranges are `RowResult`s. It is asked anew in each attempt. */
-  readonly formOf?: (get: GetKeys) => RangeForm;
+  readonly formOf?: FormOf;
 }
 
 export interface WriteResult {

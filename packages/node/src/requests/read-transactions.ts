@@ -28,12 +28,12 @@ import {
   type Txn,
   TxnLimits,
 } from "@caucus/kv";
-import type { KeyListing, TransactOptions } from "../api/key-values.ts";
+import type { KeyListing } from "../api/key-values.ts";
 import { commandError } from "../api/refusals.ts";
 import { type PageContext, readPage } from "../readers/list-pages.ts";
 import { SMALL_PAGE_BYTES } from "../readers/stored-page.ts";
 import { LIST_LIMIT_MAX } from "../replica/state-reads.ts";
-import { CHOSEN_BYTES_MAX, type RangeForm, type RowChoice, type RowFormat, type RowPage, type RowResult } from "../runtime/page-format.ts";
+import { CHOSEN_BYTES_MAX, type FormOf, type RangeForm, type RowChoice, type RowFormat, type RowPage, type RowResult } from "../runtime/page-format.ts";
 import { readResult } from "./commands.ts";
 import type { LongReads } from "./long-reads.ts";
 import type { QueryScope } from "./read-path.ts";
@@ -50,7 +50,7 @@ export function readTxn(
   parts: TransactionParts,
   command: Txn,
   scope: QueryScope,
-  formOf: TransactOptions["formOf"],
+  formOf: FormOf | undefined,
 ): Promise<TransactResult> {
   return untilUncompacted(async () => {
     const forms: Forms = new Map();
@@ -127,7 +127,7 @@ async function untilUncompacted<Result>(attempt: () => Promise<Result>): Promise
  * Each range becomes the count of one key, which costs nothing, and still checks its revision. A single key is a
  * range too if a choice may leave it out of the answer.
  */
-function withoutRanges(txn: Txn, forms: Forms, formOf: TransactOptions["formOf"]): Txn {
+function withoutRanges(txn: Txn, forms: Forms, formOf: FormOf | undefined): Txn {
   const bare = (operation: KeyOperation): KeyOperation => {
     if (operation.kind === "transact") return withoutRanges(operation, forms, formOf);
     if (operation.kind !== "get") return operation;

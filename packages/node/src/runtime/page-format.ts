@@ -1,4 +1,4 @@
-import type { KeyEntry } from "@caucus/kv";
+import type { GetKeys, KeyEntry } from "@caucus/kv";
 import type { Loadable } from "@caucus/storage";
 
 /**
@@ -60,6 +60,8 @@ export interface RangeForm {
   readonly format: RowFormat;
   readonly choice?: RowChoice | undefined;
 }
+
+export type FormOf = (get: GetKeys) => RangeForm;
 
 /** What a transaction has got. A range that was read in a {@link RangeForm} has `rows` instead of `entries`. */
 export interface RowResult {
