@@ -81,12 +81,15 @@ test("H29: a transaction that finds no memory holds none, and is then read at on
   await using raw = await connectRaw(member.port);
   // Nobody reads these answers.
   const unread = Array.from({ length: 40 }, () => raw.open("Txn"));
+  let answered = 0;
   for (const call of unread) {
+    call.stream.once("response", () => answered++);
     call.send(txnOf(under("k/")));
     call.stream.pause().end();
   }
-  await eventually("some of them wait", () => answers.waiting > 0);
+  await eventually("each is answered or waits", () => answered + answers.waiting === unread.length);
   const { waiting } = answers;
+  assert.ok(waiting > 0);
   const range = { ...under("k/"), limit: 500 };
   const late = must(member.connect(), "Txn", txnOf(range, { ...range, sort_target: "MOD" }));
   await eventually("another one waits", () => answers.waiting > waiting);
