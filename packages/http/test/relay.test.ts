@@ -5,6 +5,7 @@ import { get, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { encodeRelayed, RELAY_METHOD, RELAY_PATH, RELAY_PROTOCOL } from "@caucus/agent";
+import { Scheduler } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { ERRORS, GrpcConnection, requestHead, unaryCall } from "@caucus/grpc";
 import * as fc from "fast-check";
@@ -174,6 +175,31 @@ test("H182: a malformed call is refused or gets an error of the client", async (
     { numRuns: 1_000 },
   );
   assert.ok(outcomes.size >= 3);
+});
+
+test("H183: the queue of turns lets go of a wait whose agent has left", async (t) => {
+  const { member } = await startBoth(t);
+  const relay = await openRelay(t, member.port);
+  const { runFor } = Scheduler.prototype;
+  const [queued, arrivals] = [Promise.withResolvers<() => void>(), [] as unknown[]];
+  t.mock.method(Scheduler.prototype, "runFor", function (this: Scheduler, owner, of, work) {
+    if (of === "waking") return queued.resolve(work);
+    if (of === "arriving") arrivals.push(owner);
+    runFor.call(this, owner, of, work);
+  });
+  const ask = (query: Record<string, string>, signal?: AbortSignal) => {
+    const head = { route: "GET /v1/kv/*", url: "/v1/kv/k", params: { "*": "k" }, headers: {} };
+    const limits = { answerBytesMax: 1_000, ...(signal && { signal }) };
+    return unaryCall(relay, HEAD, encodeRelayed({ ...head, query }), limits);
+  };
+  const leaving = new AbortController();
+  const left = assert.rejects(ask({ index: "1000" }, leaving.signal));
+  const turn = await queued.promise;
+  leaving.abort();
+  // The member reads the frames of a connection in order.
+  await Promise.all([left, ask({})]);
+  turn();
+  assert.equal(arrivals.length, 1);
 });
 
 test("H182: the oldest of too many incomplete calls is refused, and an agent is still served", async (t) => {

@@ -154,14 +154,22 @@ export class RelayedRequests {
     });
     const begin = (): void => server.admission.admit(this.#applicantOf(stream, route, reply));
     // When a member fails, all of its waits arrive at the others at once.
-    if (context.isWaiting && this.#arrivingWaits < 2 * WAITS_MAX) {
-      this.#arrivingWaits++;
-      config.slices.run("waking", () => {
-        this.#arrivingWaits--;
-        begin();
-      });
-    } else begin();
+    if (context.isWaiting && this.#arrivingWaits < 2 * WAITS_MAX) this.#queueWait(context, begin);
+    else begin();
     return raw;
+  }
+
+  /** The queue must not keep the request of a call that has ended, since no limit counts its bytes then. */
+  #queueWait(context: RequestContext, begin: () => void): void {
+    let wanted: (() => void) | undefined = begin;
+    context.onClose(() => {
+      wanted = undefined;
+    });
+    this.#arrivingWaits++;
+    this.#parts.config.slices.run("waking", () => {
+      this.#arrivingWaits--;
+      wanted?.();
+    });
   }
 
   #add(method: string, route: RelayedRoute, declared: HttpRoute, options: Route["options"]): void {
