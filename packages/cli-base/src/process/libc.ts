@@ -8,22 +8,22 @@ interface Koffi {
   load(library: string): { func(declaration: string): LibcFunction };
 }
 
-let koffi: Koffi | false | undefined;
+const loadKoffi = (): Koffi => createRequire(import.meta.url)("koffi") as Koffi;
 
 /** False if it is not installed, or has no build for this machine. */
-export function loadKoffi(): Koffi | false {
+export function hasKoffi(): boolean {
   try {
-    koffi ??= createRequire(import.meta.url)("koffi") as Koffi;
+    loadKoffi();
+    return true;
   } catch {
-    koffi = false;
+    return false;
   }
-  return koffi;
 }
 
 /** The result does nothing without koffi, or if the C library lacks the function. */
 export function libcFunction(declaration: string): LibcFunction {
   try {
-    return (loadKoffi() || undefined)?.load("libc.so.6").func(declaration) ?? ((): void => {});
+    return loadKoffi().load("libc.so.6").func(declaration);
   } catch {
     return () => {};
   }

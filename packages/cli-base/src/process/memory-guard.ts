@@ -11,7 +11,7 @@ import {
 import { collectGarbage, collectNewBuffersIfDue } from "@caucus/base/garbage";
 import { Allocator } from "./allocator.ts";
 import { IS_KNOWN_V8, poolNoLargePages, tuneCollector } from "./garbage-collector.ts";
-import { loadKoffi } from "./libc.ts";
+import { hasKoffi } from "./libc.ts";
 import { limitSendQueues } from "./send-queues.ts";
 
 const STATUS = "/proc/self/status";
@@ -101,7 +101,7 @@ export function guardWarnings(): readonly string[] {
   if (MEMORY.sum === 0 || process.platform !== "linux") return [];
   const ofKoffi = `the memory guard lacks the package koffi, so freed memory and slow clients can take this node beyond its limit; install Caucus with its optional dependencies`;
   const ofV8 = `the memory guard does not know V8 ${process.versions.v8}, so garbage can take this node beyond its limit; use Node.js 26`;
-  return [...(loadKoffi() ? [] : [ofKoffi]), ...(IS_KNOWN_V8 ? [] : [ofV8])];
+  return [...(hasKoffi() ? [] : [ofKoffi]), ...(IS_KNOWN_V8 ? [] : [ofV8])];
 }
 
 function anonymousBytes(): number {

@@ -1,5 +1,5 @@
-import type { WorkOwner } from "@caucus/base";
 /** The request of which a call of the node is a step. */
+import type { WorkOwner } from "@caucus/base";
 
 /** The value of a field of {@link RequestTrace} while the request waits, and after it has failed. */
 export const UNFINISHED = -1;

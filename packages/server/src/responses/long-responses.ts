@@ -8,8 +8,8 @@ import type { RequestContext } from "../context/request-context.ts";
 import { type Building, bytesIn, type Pieces, ResponseMemory } from "./response-memory.ts";
 
 const CACHED_MAX = 2_000;
-/** With the work around it, a socket takes about this much in a millisecond. No part is longer. */
-const BYTES_PER_MS: number = 256 * 1_024;
+/** With the work around it, a socket takes about a millisecond for such a part. */
+const PART_BYTES_MAX: number = 256 * 1_024;
 
 export interface Built extends Pieces {
   /** The latest revision when it was read. */
@@ -192,7 +192,7 @@ export class LongResponses {
       for (const part of cut(piece)) {
         // H150: all long responses share a slice, because another client's put takes several turns.
         await scheduler.call("sending", () =>
-          scheduler.charge("sending", part.length / BYTES_PER_MS),
+          scheduler.charge("sending", part.length / PART_BYTES_MAX),
         );
         context.check();
         const sinceMs = performance.now();
@@ -225,6 +225,6 @@ async function* streamed(
 }
 
 function* bySize(piece: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at < piece.length; at += BYTES_PER_MS)
-    yield piece.subarray(at, at + BYTES_PER_MS);
+  for (let at = 0; at < piece.length; at += PART_BYTES_MAX)
+    yield piece.subarray(at, at + PART_BYTES_MAX);
 }
