@@ -163,3 +163,35 @@ test("a backup starts a reader thread only for a large state", needs("rocksdb"),
   assert.deepEqual(await backUp(30), [30, 0]);
   assert.deepEqual(await backUp(KEYS), [KEYS, 1]);
 });
+
+test(
+  "N221: until a reader thread runs, pages are short, and only much reading starts one",
+  needs("rocksdb"),
+  async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), "caucus-readers-"));
+    const storage = await openStorage({ directory, label: 1, engine: "rocksdb" });
+    t.after(() => storage.close().finally(() => rmSync(directory, { recursive: true })));
+    const [state, threads] = [storage.stateStore, storage.readers ?? assert.fail()];
+    const data = new MemoryKeyValues(state);
+    const { slices } = testContext({ state });
+    const pages = new KeyPages(state, () => data);
+    const context = { pages, readers: new Readers(slices, threads), slices, state };
+    const starts = t.mock.method(threads, "start", async () => false).mock;
+    for (let at = 0; at <= KEYS; at++)
+      data.apply({
+        kind: "put",
+        key: keyOf(at),
+        value: new Uint8Array(at < KEYS ? 10_000 : 500_000),
+      });
+    const list = async (from: number, to: number, bytesMax = 2_000_000) => {
+      const options = { pageSize: "large", isStrict: true, bytesMax } as const;
+      const range = { from: keyOf(from), to: keyOf(to) };
+      return (await readPage(context, range, 10_000, options, { check, guard: GUARD })).entries
+        .length;
+    };
+    assert.deepEqual([await list(0, 3), await list(3, 6), starts.callCount()], [3, 3, 0]);
+    for (const from of [100, 200, 300, 400]) assert.equal(await list(from, from + 100), 26);
+    assert.equal(starts.callCount(), 1);
+    assert.deepEqual([await list(KEYS, KEYS + 1, 400_000), await list(KEYS, KEYS + 1)], [0, 1]);
+  },
+);

@@ -19,6 +19,9 @@ import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
 export const SMALL_PAGE_KEYS = 40;
 export const SMALL_PAGE_BYTES: number = 128 * 1024;
 
+/** What the main thread reads of a large page while no reader thread runs: a few milliseconds of work. */
+const SHORT_PAGE = { keys: 1_000, bytes: 256 * 1024 } as const;
+
 /** Large values are scattered over the disk, so a page of them starts a reader thread soon. */
 const BYTES_LIKE_A_KEY = 100;
 
@@ -99,9 +102,11 @@ export function readStoredPage(
   // Even without a look at the keys, this checks the revision, and tells it to the view.
   const small = readers.threads && inPlace(pageSize === "large" ? () => undefined : findSmall);
   if (small !== undefined) return small;
-  if (!readers.wake(query.limit)) {
-    const page = inPlace(findWhole) as StoredPage;
-    readers.wake((page.encoded?.bytes ?? 0) / BYTES_LIKE_A_KEY);
+  if (!readers.wake(0)) {
+    const isShort = pageSize === "large" && readers.threads !== undefined;
+    const page = inPlace(isShort ? findShort : findWhole) as StoredPage;
+    const { bytes = 0, keys = page.entries.length } = page.encoded ?? {};
+    readers.wake(keys + bytes / BYTES_LIKE_A_KEY);
     return page;
   }
   const scope = { state, revision: revision ?? latest, range: query, check };
@@ -134,6 +139,18 @@ export function isWanted(
 function findWhole(state: StateReader, query: PageQuery): FoundPage {
   const page = findPage(state, query, query.bytesMax, query.isStrict);
   return isWanted(query, page.found.length, page.next) ? page : { found: [], next: query.from };
+}
+
+function findShort(state: StateReader, query: PageQuery): FoundPage {
+  if (query.keysMin > 0) return findWhole(state, query);
+  const limit = Math.min(query.limit, SHORT_PAGE.keys);
+  const page = findPage(
+    state,
+    { ...query, limit },
+    Math.min(query.bytesMax, SHORT_PAGE.bytes),
+    true,
+  );
+  return page.found.length > 0 ? page : findWhole(state, { ...query, limit: 1 });
 }
 
 /** Undefined if the page is larger. Finding that out reads no large value. */
