@@ -72,6 +72,19 @@ for (const names of ["ordered", "random"]) {
   }
 }
 
+test("S19: a range does not count as sparse because the system has paused one scan of it", () => {
+  const store = new Tombstones(1);
+  for (let at = 0; at < 100; at++) store.write(`${at}`, true);
+  const clock = [0, 20];
+  const plain = {
+    getMany: () => assert.fail("keys are read one by one"),
+    scan: (range: StateRange) => store.scan(range),
+    tally: () => undefined,
+  };
+  const scans = new StateScans(plain, () => clock.shift() ?? 20);
+  assert.deepEqual(scans.scan(ALL), scans.scan(ALL));
+});
+
 test("S19: scans and counts find what plain ones do, while ranges join, fill up and are forgotten", () => {
   for (const [names, length, limit] of [
     [60, 1, 9],

@@ -6,7 +6,8 @@ import { type Piece, SLOW_MS, type SparseRange, SparseRanges } from "./sparse-ra
 /** A record and a byte explain this much time of a scan, which is several times the usual. */
 const RECORD_MS = 0.01;
 const BYTE_MS = 0.000_005;
-const REPEATED_MS_MAX = 5;
+/** A busy system pauses a thread for tens of milliseconds. */
+const REPEATED_MS_MAX = 50;
 
 /** Reads the state the plain way, past every deleted key. */
 export type PlainReader = Required<Pick<StateReader, "getMany" | "scan" | "tally">> & {
@@ -105,7 +106,7 @@ export class StateScans {
     return records;
   }
 
-  /** A cold cache or the garbage collector slows one read, but tombstones slow the next one too. */
+  /** A cold cache, the garbage collector or another process slows one read, but tombstones slow the next one too. */
   #timed<Result>(
     read: () => Result,
     usualMs: (result: Result) => number,
