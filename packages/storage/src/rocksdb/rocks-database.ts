@@ -1,4 +1,4 @@
-import { assert, MEMORY } from "@caucus/base";
+import { assert, MEMORY, partitionPoint } from "@caucus/base";
 import { DatabaseStateStore } from "../database/database-state-store.ts";
 import type {
   ColumnName,
@@ -191,11 +191,11 @@ export class RocksDatabase implements Database {
       const { rows } = this.#binding.iterator_nextv_sync<string>(context, limit);
       const last = rows.at(-2);
       if (last?.includes(NOT_UTF8)) return undefined;
-      let texts: Set<string | undefined> | undefined;
+      // Some texts are not in the order of their bytes, which can only make this deny a key.
       const has = ({ buffer, byteOffset, length }: Uint8Array): boolean => {
         const text = Buffer.from(buffer, byteOffset, length).toString();
-        texts ??= new Set(rows);
-        return texts.has(text) && !text.includes(NOT_UTF8);
+        const place = partitionPoint(rows, (_cell, at) => (rows[at & ~1] as string) < text);
+        return rows[place] === text && !text.includes(NOT_UTF8);
       };
       return { count: rows.length / 2, last: last === undefined ? last : Buffer.from(last), has };
     } finally {
