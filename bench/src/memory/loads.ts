@@ -15,9 +15,17 @@ import {
   Refusal,
 } from "./ways.ts";
 
-/** The prefix, the number of keys and the size of their values. The keys are numbered from 100,000. */
+/** The keys are numbered from 100,000. Their values repeat `character`, or else are random text. */
+export type Keys = readonly [prefix: string, keys: number, bytes: number, character?: string];
+
 export const STORED = { big: ["big/", 480, 500_000], small: ["small/", 100_000, 1_000] } as const;
-export const DOOMED = ["doomed/", 100_000, 100] as const;
+/** These are written before each mix that has the load of their name. */
+export const KEYS_OF_LOADS = {
+  deletion: ["doomed/", 100_000, 100],
+  tiny: ["t", 90_000, 1, "1"],
+  // JSON has six bytes for this character.
+  escaped: ["escaped/", 20, 1_300_000, "\u0001"],
+} as const;
 
 const ADDRESSES = 4;
 const SLOW_BYTES_PER_SECOND = 50_000;
@@ -66,7 +74,7 @@ export class Mix {
   }
 
   /** The prefix of 10 ** `digits` stored keys, or of as many as there are. */
-  prefixOf([prefix, keys]: readonly [string, number, number], digits: number): string {
+  prefixOf([prefix, keys]: Keys, digits: number): string {
     return `${prefix}${100_000 + this.below(keys)}`.slice(0, prefix.length + 6 - digits);
   }
 
@@ -119,6 +127,7 @@ async function whole(opening: Promise<Readable>): Promise<void> {
 }
 
 const { big, small } = STORED;
+const { deletion, escaped, tiny } = KEYS_OF_LOADS;
 
 export const LOADS: Readonly<Record<string, (mix: Mix) => Promise<void>>> = {
   sorted: (mix) =>
@@ -142,6 +151,22 @@ export const LOADS: Readonly<Record<string, (mix: Mix) => Promise<void>>> = {
       const kind = mix.below(3);
       if (kind === 0) return whole(client.transact(mix.prefixOf(small, 3)));
       return whole(client.list(kind === 1 ? mix.prefixOf(small, 4) : mix.prefixOf(big, 1)));
+    }),
+  /** An object for a record would take a hundred times its bytes. */
+  tiny: (mix) =>
+    mix.crowd(600, (client, at) =>
+      whole(
+        at % 25 === 0
+          ? client.list(mix.prefixOf(tiny, 4 + mix.below(2)), true)
+          : client.transact(mix.prefixOf(tiny, 3)),
+      ),
+    ),
+  escaped: (mix) =>
+    mix.crowd(60, (client) => {
+      const [kind, key] = [mix.below(7), mix.prefixOf(escaped, 0)];
+      if (kind === 0) return mix.follow(client.watch(mix.prefixOf(escaped, 1), 1), true);
+      if (kind < 3) return whole(client.list(mix.prefixOf(escaped, 1)));
+      return whole(kind < 4 ? client.get(key) : client.transact(key));
     }),
   slow: (mix) =>
     mix.crowd(200, (client, at) =>
@@ -184,5 +209,5 @@ export const LOADS: Readonly<Record<string, (mix: Mix) => Promise<void>>> = {
       ONLY_GRPC,
     ),
   backup: (mix) => mix.crowd(2, (client) => mix.follow(client.backup())),
-  deletion: (mix) => mix.once((client) => whole(client.remove(DOOMED[0]))),
+  deletion: (mix) => mix.once((client) => whole(client.remove(deletion[0]))),
 };

@@ -14,7 +14,7 @@ import { withBuild } from "../systems/other-build.ts";
 import { peakMegabytes } from "../systems/process-usage.ts";
 import { GrpcDriver } from "../wide/drivers/grpc-driver.ts";
 import { Draw } from "../wide/input.ts";
-import { DOOMED, LOADS, Mix, STORED } from "./loads.ts";
+import { KEYS_OF_LOADS, type Keys, LOADS, Mix, STORED } from "./loads.ts";
 import { startSmallRequests } from "./small-requests.ts";
 import { type Stage, withStage } from "./stage.ts";
 
@@ -73,7 +73,11 @@ async function measure(stage: Stage, { memoryMb, mixes, seconds, seed }: Plan): 
   await prepare(stage, Object.values(STORED));
   const rows: (string | number)[][] = [];
   for (const [at, loads] of mixes.entries()) {
-    const revision = await prepare(stage, loads.includes("deletion") ? [DOOMED] : []);
+    const needed = Object.entries(KEYS_OF_LOADS).filter(([load]) => loads.includes(load));
+    const revision = await prepare(
+      stage,
+      needed.map(([, keys]) => keys),
+    );
     const nodes = [member, ...cluster.agents];
     // This resets the peak. The processes stay, with all that their allocators have kept.
     for (const { pid } of nodes) writeFileSync(`/proc/${pid}/clear_refs`, "5");
@@ -121,8 +125,6 @@ async function join({ cluster, member }: Stage): Promise<number> {
   return peakMb;
 }
 
-type Keys = readonly [prefix: string, keys: number, bytes: number];
-
 /** Resolves with the store's revision. It connects anew, because a full port closes idle connections. */
 async function prepare({ endpoint }: Stage, all: readonly Keys[]): Promise<number> {
   const keeper = new GrpcDriver(endpoint);
@@ -134,13 +136,13 @@ async function prepare({ endpoint }: Stage, all: readonly Keys[]): Promise<numbe
   }
 }
 
-async function fill(keeper: GrpcDriver, [prefix, keys, bytes]: Keys): Promise<void> {
-  const batch = Math.min(125, Math.floor(TRANSACTION_BYTES / bytes));
+async function fill(keeper: GrpcDriver, [prefix, keys, bytes, character]: Keys): Promise<void> {
+  const batch = Math.min(125, Math.floor(TRANSACTION_BYTES / bytes) || 1);
   const write = async (lane: number): Promise<void> => {
     for (let first = lane * batch; first < keys; first += 4 * batch) {
       const puts = Array.from({ length: batch }, (_, at) => ({
         key: `${prefix}${100_000 + first + at}`,
-        value: randomBytes(0.75 * bytes).toString("base64"),
+        value: character?.repeat(bytes) ?? randomBytes(0.75 * bytes).toString("base64"),
       }));
       await keeper.transact({ puts });
     }
