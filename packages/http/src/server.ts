@@ -9,6 +9,7 @@ import {
   addErrorHook,
   limitBodies,
   limitResponses,
+  refuseBadEncoding,
   SMALL_BODY_BYTES,
   sendThrown,
 } from "@caucus/server/http";
@@ -137,6 +138,11 @@ export async function createHttpServer(
   const health = new HealthPort(connections, lane, (error) => warnOfLoss(config, error));
   limitBodies(app);
   limitResponses(app);
+  app.addHook("preValidation", (request, _reply, done) => {
+    // A lone percent sign can only mean itself.
+    if (!request.url.startsWith("/api/") || !/%[\da-f]{2}/i.test(request.url)) done();
+    else refuseBadEncoding(request).then(() => done(), done);
+  });
   const agent = agentOf(app, config, server.stopping);
   const forwarder = agent?.forwarder;
   const ofAgent = security && agent && agentGate(agent, server);

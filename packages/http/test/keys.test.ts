@@ -75,6 +75,8 @@ test("H4: a key over the limit, none, two, and one that is not UTF-8 are refused
     ["/api/read?key=a&key=b", /key must be a string, not an array/],
     ["/api/read/a?key=b", /not in both$/],
     ["/api/read/%FF", /the path must be percent-encoded UTF-8/],
+    ["/api/read?key=%FF", /the query must be percent-encoded UTF-8, which "key=%FF" is not/],
+    ["/api/kv?prefix=p/&after=p/b%FF", /the query must be percent-encoded UTF-8/],
     ["/api/consistent_read/a?ttl=1", /unknown query parameter "ttl"; known: timeout_ms, key/],
     ["/api/consistent_read/a?timeout_ms=soon", /timeout_ms must be an integer .* not "soon"/],
   ] as const) {
