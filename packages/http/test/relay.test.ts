@@ -182,11 +182,16 @@ test("H183: the queue of turns lets go of a wait whose agent has left", async (t
   const relay = await openRelay(t, member.port);
   const { runFor } = Scheduler.prototype;
   const [queued, arrivals] = [Promise.withResolvers<() => void>(), [] as unknown[]];
-  t.mock.method(Scheduler.prototype, "runFor", function (this: Scheduler, owner, of, work) {
-    if (of === "waking") return queued.resolve(work);
-    if (of === "arriving") arrivals.push(owner);
-    runFor.call(this, owner, of, work);
-  });
+  t.mock.method(
+    Scheduler.prototype,
+    "runFor",
+    function (this: Scheduler, ...given: Parameters<typeof runFor>) {
+      const [owner, of, work] = given;
+      if (of === "waking") return queued.resolve(work);
+      if (of === "arriving") arrivals.push(owner);
+      runFor.apply(this, given);
+    },
+  );
   const ask = (query: Record<string, string>, signal?: AbortSignal) => {
     const head = { route: "GET /v1/kv/*", url: "/v1/kv/k", params: { "*": "k" }, headers: {} };
     const limits = { answerBytesMax: 1_000, ...(signal && { signal }) };
