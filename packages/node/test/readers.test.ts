@@ -189,6 +189,11 @@ test(
       return (await readPage(context, range, 10_000, options, { check, guard: GUARD })).entries
         .length;
     };
+    const names = { keysOnly: true, pageSize: "large" } as const;
+    for (let left = 100; left > 0; left--) {
+      pages.clear();
+      await readPage(context, EVERYTHING, 200, names, { check, guard: GUARD });
+    }
     assert.deepEqual([await list(0, 3), await list(3, 6), starts.callCount()], [3, 3, 0]);
     for (const from of [100, 200, 300, 400]) assert.equal(await list(from, from + 100), 26);
     assert.equal(starts.callCount(), 1);

@@ -31,7 +31,7 @@ export interface ListOptions extends ReadOptions {
   readonly bytesMax?: number | undefined;
   /** If the first record exceeds `bytesMax`, the page is empty instead. */
   readonly isStrict?: boolean | undefined;
-  /** `small`: the page ends where a reader thread would be needed. `large`: it may end sooner while none runs. */
+  /** `small`: the page is short, and read at once. `large`: it may end sooner while no reader thread runs. */
   readonly pageSize?: "small" | "large" | undefined;
   /** A page that has fewer keys, and is not the last one, is not wanted: an empty one is returned. */
   readonly keysMin?: number | undefined;

@@ -15,9 +15,11 @@ import {
 } from "../runtime/page-format.ts";
 import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
 
-/** Such a page takes about as long as the way to a thread and back. */
+/** Such a page is read before its request reserves memory. */
 export const SMALL_PAGE_KEYS = 40;
 export const SMALL_PAGE_BYTES: number = 128 * 1024;
+/** Within those bytes, so many keys take about a millisecond. A thread on a busy machine answers much later. */
+const IN_PLACE_KEYS = 256;
 
 /** What the main thread reads of a large page while no reader thread runs: a few milliseconds of work. */
 const SHORT_PAGE = { keys: 1_000, bytes: 256 * 1024 } as const;
@@ -100,7 +102,8 @@ export function readStoredPage(
   };
   if (pageSize === "small") return inPlace(findWhole) as StoredPage;
   // Even without a look at the keys, this checks the revision, and tells it to the view.
-  const small = readers.threads && inPlace(pageSize === "large" ? () => undefined : findSmall);
+  const isLarge = pageSize === "large" && query.limit > IN_PLACE_KEYS;
+  const small = readers.threads && inPlace(isLarge ? () => undefined : findSmall);
   if (small !== undefined) return small;
   if (!readers.wake(0)) {
     const isShort = pageSize === "large" && readers.threads !== undefined;
@@ -155,7 +158,7 @@ function findShort(state: StateReader, query: PageQuery): FoundPage {
 
 /** Undefined if the page is larger. Finding that out reads no large value. */
 function findSmall(state: StateReader, query: PageQuery): FoundPage | undefined {
-  const limit = Math.min(query.limit, SMALL_PAGE_KEYS);
+  const limit = Math.min(query.limit, IN_PLACE_KEYS);
   const page = findPage(
     state,
     { ...query, limit },
