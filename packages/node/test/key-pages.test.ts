@@ -458,6 +458,21 @@ test("N363: a crowd that counts one range scans it once", async (t) => {
   assert.deepEqual([new Set(counts), reads.rows], [new Set([2_000]), 2_000]);
 });
 
+test("N363: a crowd shares a long scan too, which repeats only its first eight steps", async (t) => {
+  const { count, fill, reads } = sceneOf(t, { segmentKeys: 10 });
+  fill("k", 2_000);
+  const counts = await Promise.all(Array.from({ length: 10 }, () => count(under("k"))));
+  assert.deepEqual([new Set(counts), reads.rows], [new Set([2_000]), 2_080]);
+});
+
+test("N363: short counts of overlapping ranges scan their common keys once", async (t) => {
+  const { count, fill, reads } = sceneOf(t);
+  fill("k", 2_000);
+  const firsts = [900, 600, 300, 0];
+  const counts = firsts.map((first) => count({ ...under("k"), from: keyOf(first) }));
+  assert.deepEqual([await Promise.all(counts), reads.rows], [[1_100, 1_400, 1_700, 2_000], 2_000]);
+});
+
 test("N363: a count that fails within the events leaves no half of them in later counts", async (t) => {
   const { count, data, fill } = sceneOf(t);
   fill("k", 1);

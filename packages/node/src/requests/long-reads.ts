@@ -8,6 +8,7 @@ import {
   type CommandResult,
   type CountQuery,
   checkPassed,
+  countKeys,
   type KeyRange,
   readAppliedPosition,
   type StateReader,
@@ -23,6 +24,9 @@ import type { QueryScope } from "./read-path.ts";
 
 /** In `heldBytes`: a few thousand small records. */
 const TURN_WORK_BYTES: number = 1024 * 1024;
+
+/** So many steps of a count are taken at once, in a few milliseconds. A longer one begins again. */
+const COUNT_STEPS = 8;
 
 type Transaction = (reader: StateReader) => Steps<CommandResult>;
 
@@ -75,6 +79,14 @@ export class LongReads {
     if (isAnew) pages.clear();
     const query = pages.count(range, revision);
     if (query?.gaps.length === 0 && query.growth !== undefined) return query.known - query.growth;
+    // Otherwise the counts of a crowd would take turns, and each scan what the others are scanning.
+    const mayBegin = query !== undefined && this.#scans.size === 0;
+    const first = mayBegin ? takeSteps(countKeys(state, query), COUNT_STEPS) : undefined;
+    if (first?.isDone === true) {
+      pages.keepCounts(first.result.segments);
+      pages.shrink();
+      return first.result.count;
+    }
     return this.#countStored(range, revision, query, () => {
       context.check();
       if (require() !== member) throw new CaucusError("unavailable", "the count was given up");
