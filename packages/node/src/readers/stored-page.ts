@@ -101,8 +101,8 @@ export function readStoredPage(
     return view === undefined ? list(store) : view.read(revision ?? latest, list);
   };
   if (pageSize === "small") return inPlace(findWhole) as StoredPage;
-  // Even without a look at the keys, this checks the revision, and tells it to the view.
   const isLarge = pageSize === "large" && query.limit > IN_PLACE_KEYS;
+  // Even without a look at the keys, this checks the revision, and tells it to the view.
   const small = readers.threads && inPlace(isLarge ? () => undefined : findSmall);
   if (small !== undefined) return small;
   if (!readers.wake(0)) {
