@@ -6,6 +6,7 @@ export {
   tuneCollector,
   withLeastMemory,
 } from "./process/garbage-collector.ts";
+export { type InterfaceAddress, interfaceAddresses, isInterface } from "./process/interfaces.ts";
 export { bytesWithProgress, chunksOf, firstLine, interruptible } from "./process/interruptible.ts";
 export { isPipedInto, type JobProcess, processesOf, signalJob } from "./process/job-processes.ts";
 export { guardMemory, guardWarnings } from "./process/memory-guard.ts";

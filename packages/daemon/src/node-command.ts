@@ -51,6 +51,7 @@ import {
   NODE_SCHEMA,
   type NodeFlags,
 } from "./options/node-schema.ts";
+import { machineText, withOwnAddresses } from "./options/own-addresses.ts";
 import type { Addresses } from "./options/resolve-addresses.ts";
 import type { RunningMember, StartAgent, StartMember } from "./options/settings.ts";
 import { refuseTwoDirectories } from "./options/two-directories.ts";
@@ -90,7 +91,8 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
         const starters = { startMember, startAgent, hasBanner: isOfRaftCluster(sources) };
         const logger = loggerOf(flags, context, ended.signal);
         if (warning !== undefined) logger.warn(warning);
-        return await runNode(await withAnyAddress(flags), context, starters, logger, ended.signal);
+        const resolved = await withAnyAddress(await withOwnAddresses(flags));
+        return await runNode(resolved, context, starters, logger, ended.signal);
       } catch (thrown) {
         return reportEnd(thrown, given, context);
       } finally {
@@ -136,10 +138,10 @@ async function runNode(
   const stop = watchStop(flags);
   switchOnSignal(logger.level, ended);
   try {
-    await checkPorts(
-      wantedPorts(plan.addresses, flags),
-      (why, { option }) => `${why}; choose another address with ${option}`,
-    );
+    await checkPorts(wantedPorts(plan.addresses, flags), (why, { option }) => {
+      const own = why.includes("of this machine") ? `; ${machineText()}` : "";
+      return `${why}; choose another address with ${option}${own}`;
+    });
     // Only now, so that a mistake in the other options costs no invitation.
     if (flags.invitationFile !== undefined)
       plan = planOf(await invited(flags, flags.invitationFile), context, starters, logger);

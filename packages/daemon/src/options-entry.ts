@@ -10,6 +10,7 @@ export {
   NODE_SCHEMA,
   type NodeFlags,
 } from "./options/node-schema.ts";
+export { withOwnAddresses } from "./options/own-addresses.ts";
 export {
   type Addresses,
   type AddressFlags,

@@ -87,7 +87,7 @@ export interface PathOption extends OptionBase {
   readonly defaultText?: string;
 }
 
-/** `host:port`, as {@link parseAddress} reads it. */
+/** An address of this machine: `host:port`, where an interface or a network may stand for the host. */
 export interface AddressOption extends OptionBase {
   readonly type: "address";
   readonly default?: string;
@@ -282,6 +282,7 @@ export function allowedText(spec: OptionSpec): string {
     case "path":
       return "an absolute path, or one relative to the working directory (~ is not expanded)";
     case "address":
+      return "host:port, like 127.0.0.1:10001, [::1]:10001, eth0:10001 or 10.0.0.0/8:10001, with a port from 1 to 65535";
     case "address-list":
       return "host:port, like 127.0.0.1:10001 or [::1]:10001, with a port from 1 to 65535";
     case "endpoint-list":

@@ -1,4 +1,11 @@
-import { formatAddress, holdsSecret, isInRange, parseAddress, printable } from "@caucus/base";
+import {
+  formatAddress,
+  holdsSecret,
+  isInRange,
+  parseAddress,
+  parseNetworkAddress,
+  printable,
+} from "@caucus/base";
 import { parseTime } from "./given-time.ts";
 import {
   allowedText,
@@ -76,7 +83,7 @@ function parseOne(spec: OptionSpec, text: string): OptionValue {
       return text.trim() === "" || text === "~" || text.startsWith("~/") ? undefined : text;
     case "address":
     case "address-list": {
-      const address = parseAddress(text);
+      const address = spec.type === "address" ? parseNetworkAddress(text) : parseAddress(text);
       return address === undefined ? undefined : formatAddress(address);
     }
     case "endpoint-list":

@@ -5,10 +5,13 @@ export type LibcFunction = (...args: readonly (number | Int32Array)[]) => void;
 
 /** The package is optional, so the build must not need its types. */
 interface Koffi {
-  load(library: string): { func(declaration: string): LibcFunction };
+  /** Null stands for the libraries that this process has loaded. */
+  load(library: string | null): { func(declaration: string): (...args: unknown[]) => unknown };
+  struct(fields: Readonly<Record<string, string>>): object;
+  decode(pointer: unknown, offset: number, type: object | string, count?: number): unknown;
 }
 
-const loadKoffi = (): Koffi => createRequire(import.meta.url)("koffi") as Koffi;
+export const loadKoffi = (): Koffi => createRequire(import.meta.url)("koffi") as Koffi;
 
 /** False if it is not installed, or has no build for this machine. */
 export function hasKoffi(): boolean {

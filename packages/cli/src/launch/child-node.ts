@@ -61,7 +61,7 @@ export interface NodeOwner {
 /** Takes resolved options, and resolves once the node listens. */
 export async function launchNode(options: StartNodeOptions, owner: NodeOwner): Promise<ChildNode> {
   const { onLog, ...flags } = options;
-  const { dnsAddr, etcdAddr, id } = flags;
+  const { id } = flags;
   const name = id === undefined ? "the agent" : `node ${id}`;
   const spawning = {
     args: argumentsOf(flags),
@@ -89,6 +89,8 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
     await current.ended;
   };
   const endpoint = await start();
+  const { withOwnAddresses } = await import("@caucus/daemon/options");
+  const { dnsAddr, etcdAddr } = await withOwnAddresses(flags);
   const [scheme, address = ""] = endpoint.split("://");
   const { host = "", port = 0 } = parseAddress(address) ?? {};
   const client = clientFor([endpoint], flags);

@@ -93,7 +93,7 @@ const IDENTITY_SCHEMA = {
     type: "text",
     placeholder: "HOST[:PORT]",
     defaultText: "the addresses on which the node listens",
-    doc: "The address at which others reach this node, if it differs from the one on which it listens. Required with 0.0.0.0 and [::]. Use a DNS name if addresses change. You can add a port if HTTP and gRPC share one; gossip keeps its own port if that is different.",
+    doc: "The address at which others reach this node, if it differs from the one on which it listens. Required with 0.0.0.0 and [::]. Use a DNS name if addresses change. An interface or a network may stand for the host. You can add a port if HTTP and gRPC share one; gossip keeps its own port if that is different.",
   },
 } as const satisfies AnySchema;
 
@@ -230,7 +230,7 @@ export function checkNodeOptions(flags: NodeFlags): void {
 }
 
 /** The fields and values of all paths, or of all single addresses, that a node was given. */
-export function givenOfType(flags: NodeFlags, type: "path" | "address"): [string, string][] {
+export function givenOfType(flags: object, type: "path" | "address"): [string, string][] {
   const schema: AnySchema = NODE_SCHEMA;
   return Object.entries(flags).flatMap(([field, value]) =>
     schema[field]?.type === type && typeof value === "string" ? [[field, value]] : [],

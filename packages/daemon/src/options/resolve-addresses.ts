@@ -124,7 +124,7 @@ function publicAddresses(
   if (parseAddress(formatAddress({ host, port: 1 })) === undefined) {
     throw new CaucusError(
       "invalid_argument",
-      `--public-addr must be host:port or a host, not ${JSON.stringify(given)}`,
+      `--public-addr must be host:port or a host, like db1, eth0 or 10.0.0.0/8, not ${JSON.stringify(given)}`,
     );
   }
   return {

@@ -31,11 +31,11 @@ const STATUS: CliCommand = defineCommand({
     onDirectory(flags, context, async ({ directory, report }) => {
       const nodes = directory.nodes.map((node) => ({ node, state: processStateOf(node) }));
       if (flags.json) {
-        const shown = nodes.map(({ node, state }) => ({
+        const shown = await Array.fromAsync(nodes, async ({ node, state }) => ({
           name: node.name,
           state: state.kind,
           pid: state.kind === "running" ? state.pid : null,
-          api_addr: apiAddressOf(node, context) ?? null,
+          api_addr: (await apiAddressOf(node, context)) ?? null,
         }));
         context.stdout.write(jsonText({ nodes: shown }));
         return "ok";
@@ -43,7 +43,7 @@ const STATUS: CliCommand = defineCommand({
       report.info("Cluster status:");
       report.line("");
       for (const { node, state } of nodes) {
-        const port = apiAddressOf(node, context)?.split(":").at(-1) ?? "unknown";
+        const port = (await apiAddressOf(node, context))?.split(":").at(-1) ?? "unknown";
         const text = {
           running: `Running (PID: ${state.kind === "running" ? state.pid : ""}, HTTP: ${port})`,
           stale: "Stopped (stale PID file)",
@@ -57,9 +57,12 @@ const STATUS: CliCommand = defineCommand({
 });
 
 /** Undefined if the configuration file is invalid: it may have changed since the node started. */
-function apiAddressOf(node: LocalNode, { environment }: CommandContext): string | undefined {
+async function apiAddressOf(
+  node: LocalNode,
+  { environment }: CommandContext,
+): Promise<string | undefined> {
   try {
-    return readNodeConf(node, environment).addresses.api;
+    return (await readNodeConf(node, environment)).addresses.api;
   } catch {
     return undefined;
   }
@@ -133,7 +136,7 @@ const TEST: CliCommand = defineCommand({
       const { report } = cluster;
       report.info("Testing cluster...");
       const now = new Date().toISOString();
-      const result = await testNodes(readConfs(cluster), now, report, fenceOf(flags));
+      const result = await testNodes(await readConfs(cluster), now, report, fenceOf(flags));
       if (flags.json) context.stdout.write(jsonText(result));
       return result.passed ? "ok" : "failure";
     }),
@@ -171,7 +174,7 @@ function cleanDataCommand(
     run: (flags, context) =>
       onDirectory(flags, context, async (cluster) => {
         const { directory, report } = cluster;
-        const data = await cleanData(readConfs(cluster));
+        const data = await cleanData(await readConfs(cluster));
         const logs = alsoLogs ? cleanLogs(directory.nodes) : [];
         if (flags.json) context.stdout.write(jsonText({ data, logs }));
         for (const path of [...data, ...logs]) report.line(`  ${path}`);

@@ -17,6 +17,7 @@ import {
   NODE_SCHEMA,
   type NodeFlags,
   resolveMemberSettings,
+  withOwnAddresses,
 } from "@caucus/daemon/options";
 import type { LocalNode } from "./cluster-directory.ts";
 
@@ -38,7 +39,7 @@ export interface NodeConf {
  * invalid, throws ExitError `usage`, which names the file and, where possible, the line and the
  * key.
  */
-export function readNodeConf(node: LocalNode, environment: Environment): NodeConf {
+export async function readNodeConf(node: LocalNode, environment: Environment): Promise<NodeConf> {
   const { shownConf } = node;
   const flags = readFlags(shownConf, environment);
   if (flags.id === undefined) {
@@ -49,7 +50,7 @@ export function readNodeConf(node: LocalNode, environment: Environment): NodeCon
   }
   try {
     checkNodeOptions(flags);
-    const settings = resolveMemberSettings(flags, flags.id, "");
+    const settings = resolveMemberSettings(await withOwnAddresses(flags), flags.id, "");
     const { addresses } = settings;
     const source = secretSourceOf(flags, environment);
     const access =

@@ -35,8 +35,8 @@ export async function onDirectory(
 }
 
 /** Throws ExitError `usage` for the first file with an error. */
-export function readConfs({ context, directory }: LocalCluster): readonly NodeConf[] {
-  return directory.nodes.map((node) => readNodeConf(node, context.environment));
+export function readConfs({ context, directory }: LocalCluster): Promise<readonly NodeConf[]> {
+  return Array.fromAsync(directory.nodes, (node) => readNodeConf(node, context.environment));
 }
 
 /** Prints the messages of the commands that run local nodes. */

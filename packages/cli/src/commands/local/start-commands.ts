@@ -97,7 +97,7 @@ async function start(
   const { context, directory, report } = cluster;
   checkLevel(level);
   const chosen = chosenNodes(flags, directory);
-  const confs = readConfs(cluster);
+  const confs = await readConfs(cluster);
   refuseConflicts(confs);
   const wanted = confs.filter(({ node }) => chosen.includes(node));
   report.info(chosen.length > 1 ? "Starting all nodes in the cluster..." : "Starting one node...");
@@ -178,7 +178,7 @@ export const RESTART_COMMAND: CliCommand = defineCommand({
       checkLevel(level);
       // Check all files before stopping any node: with a faulty file, the cluster could not start
       // again.
-      refuseConflicts(readConfs(cluster));
+      refuseConflicts(await readConfs(cluster));
       const { directory, report } = cluster;
       const { killAfterMs } = flags;
       const bar = createProgressBar({ sink: context.stderr });

@@ -29,6 +29,7 @@ import {
   planMemory,
   resolveAgentSettings,
   resolveMemberSettings,
+  withOwnAddresses,
 } from "@caucus/daemon/options";
 import { referencePage } from "./reference-page.ts";
 
@@ -92,21 +93,22 @@ async function runShow(
   sources: Sources,
 ): Promise<ExitName> {
   refuseTwoDirectories(flags, sources);
-  const shown = settingsOf(flags, version, sources);
+  const shown = await settingsOf(flags, version, sources);
   stdout.write(flags.json ? jsonText({ settings: shown }) : readableText(shown));
   return "ok";
 }
 
-/** Throws CaucusError `invalid_argument` if the node would refuse to start with these settings. */
-function settingsOf(flags: ShowFlags, version: string, sources: Sources): readonly Shown[] {
+/** Rejects if the node would refuse to start with these settings. */
+async function settingsOf(flags: ShowFlags, version: string, sources: Sources): Promise<Shown[]> {
   const { scaled } = planMemory(flags, sources);
-  const derived = derivedValues(flags, version);
-  const sized: typeof derived = scaled;
+  const resolved = await withOwnAddresses(flags);
+  const derived = derivedValues(resolved, version);
+  const used: typeof derived = { ...resolved, ...scaled, services: undefined };
   const services = declaredServices(flags.services).map(describeService);
   return Object.keys(NODE_SCHEMA).map((field) => {
     const source = sources[field] ?? { kind: "default" };
     const said = field === "services" ? services : flags[field as keyof NodeFlags];
-    const value = sized[field] ?? said ?? derived[field] ?? null;
+    const value = used[field] ?? said ?? derived[field] ?? null;
     const isDerived = value !== said && value !== null;
     return {
       key: optionName(field).replaceAll("-", "_"),

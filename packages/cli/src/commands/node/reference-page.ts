@@ -42,6 +42,26 @@ join = ["127.0.0.1:10002", "127.0.0.1:10003"]
 data_dir = "data/node1"
 http_hosts = ["caucus.example"]
 \`\`\`
+
+## One file for many machines
+
+In each of a node's own addresses, and in \`public_addr\`, an interface or a network may stand in place of the host.
+The node looks up the address when it starts, so restart it if that changes.
+
+| written as | means |
+|---|---|
+| \`eth0:8301\` | the IPv4 address of that interface, or its IPv6 address if it has none. Link-local IPv6 addresses never count |
+| \`10.0.0.0/8:8301\`, \`[fd00::/8]:8301\` | the address that this machine has in that network |
+
+If several addresses match, the node lists them and exits with 2. If none does, it lists those of the machine and exits
+with 3, after which systemd tries again.
+
+- A host name wins over an interface of the same name if it resolves to this machine, and in the two public addresses
+  if it resolves at all. There, a name is also a host name while no such interface exists. A network leaves no doubt,
+  and needs no DNS query.
+- An interface must be up. On Linux, it needs no carrier, so a bridge counts before its first container starts, unless
+  you have installed without the optional package \`koffi\`.
+- A systemd unit with \`RestrictAddressFamilies\` must allow \`AF_NETLINK\`.
 `;
 
 /** The head of the page explains these types once, whereas `--help` does so for each option. */
