@@ -6,6 +6,8 @@ test("the demo suggests the command in the way that it was started", () => {
   assert.equal(commandAsStarted("/usr/local/bin/caucus", {}), "caucus");
   assert.equal(commandAsStarted("/my files/bin/caucus.js", {}), "node '/my files/bin/caucus.js'");
   assert.equal(commandAsStarted("/app/bin/caucus.js", { npm_command: "start" }), "npx caucus");
+  const ofDownload = "/my files/lib/node_modules/@caucus/cli/bin/caucus.js";
+  assert.equal(commandAsStarted(ofDownload, {}), "'/my files/bin/caucus'");
 });
 
 type Logged = readonly [label: number, message: string, second?: number, level?: number];

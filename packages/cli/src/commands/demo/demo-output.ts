@@ -102,6 +102,9 @@ export interface DemoNodeView {
  */
 export function commandAsStarted(script: string, environment: Environment): string {
   if (environment["npm_command"] !== undefined) return "npx caucus";
+  // The host of a download may have no `node` (tools/src/release/caucus.sh).
+  const download = /^(.*)\/lib\/node_modules\/@caucus\/cli\/bin\/caucus\.js$/.exec(script);
+  if (download !== null) return shellWord(`${download[1]}/bin/caucus`);
   return script.endsWith(".js") ? `node ${shellWord(script)}` : "caucus";
 }
 
