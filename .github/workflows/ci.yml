@@ -58,6 +58,41 @@ jobs:
           node-version: 26
       - run: npm test
 
+  # This job has not run. Only the download for Linux x64 has been built, by deploy/test/download.long.test.ts.
+  download:
+    if: github.event_name != 'schedule'
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { platform: linux-x64, runner: ubuntu-24.04 }
+          - { platform: linux-arm64, runner: ubuntu-24.04-arm }
+          - { platform: darwin-x64, runner: macos-15-intel }
+          - { platform: darwin-arm64, runner: macos-15 }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+          check-latest: true
+      - run: npm run download
+      - name: A member from the unpacked archive takes a write
+        run: |
+          cd "$RUNNER_TEMP"
+          tar -xzf "$GITHUB_WORKSPACE"/release/caucus-*-${{ matrix.platform }}.tar.gz --strip-components 1
+          env -i bin/caucus node --id 1 --bootstrap &
+          env -i bin/caucus kv put hello world --timeout-ms 60000
+          kill $! && wait $!
+      - uses: actions/upload-artifact@v4
+        with:
+          name: caucus-${{ matrix.platform }}
+          path: release/
+          if-no-files-found: error
+
   # The archive freezes its libraries, so its users get a fix only with a new release.
   advisories:
     if: github.event_name == 'schedule'

@@ -5,6 +5,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -34,6 +35,7 @@ test("the examples of the docs compile and run against an install, and their com
     [],
   );
   assert.ok(files.includes("dist/node_modules/fastify/LICENSE"));
+  assertSbomLists(join(installed, "dist/sbom.cdx.json"), files);
   await assertExamplesWork(project, 10_000);
   const command = join(installed, "dist/node_modules/@caucus/cli/bin/caucus.js");
   writeFileSync(join(project, "secret"), await node(project, command, "secret", "create"), {
@@ -47,3 +49,17 @@ test("the examples of the docs compile and run against an install, and their com
     .then((own) => own.client.get("k").then(console.log).finally(own.stop))`;
   assert.equal(await node(project, "--input-type=commonjs", "--eval", forJest), "undefined\n");
 });
+
+/** Each package among `files`, with the version in its manifest, and besides only the dashboard's libraries. */
+function assertSbomLists(sbom: string, files: readonly string[]): void {
+  const read = (path: string) => JSON.parse(readFileSync(path, "utf8"));
+  const entry = ({ name, version }: { name: string; version: string }) => `${name}@${version}`;
+  const present = files
+    .filter((path) => /node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/.test(path))
+    .map((path) => join(sbom, "../..", path));
+  const bundled = readFileSync(join(ROOT, "packages/dashboard/dist/site/licences.txt"), "utf8")
+    .match(/^[a-z]+(?=\n\n)/gm)
+    ?.map((name) => join(ROOT, "node_modules", name, "package.json"));
+  const expected = [...present, ...(bundled ?? [])].map((path) => entry(read(path)));
+  assert.deepEqual(new Set(read(sbom).components.map(entry)), new Set(expected));
+}

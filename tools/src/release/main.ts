@@ -3,7 +3,7 @@
  * this machine: to publish them, run the printed commands.
  */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempDisposableSync, readFileSync, rmSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempDisposableSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -21,8 +21,9 @@ if (repository === undefined || !/^https:\/\/[^/]+\/.+/.test(repository)) {
   process.exit(2);
 }
 
-rmSync(TARGET, { recursive: true, force: true });
-mkdirSync(TARGET);
+// The archives of `npm run download` stay.
+for (const old of globSync(`${TARGET}/*.tgz`)) rmSync(old);
+mkdirSync(TARGET, { recursive: true });
 using staged = mkdtempDisposableSync(join(tmpdir(), "caucus-release-"));
 for (const folder of PUBLISHED) {
   const target = join(staged.path, folder);
