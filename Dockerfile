@@ -1,24 +1,26 @@
 # docker build --pull --tag caucus:local .     See docs/operating/deployment.md.
 
 # With --pull, this is the current Node.js 26; before 26.5.1, it lacks security fixes.
-# Add a digest (…@sha256:…) to make the build repeatable.
+# Add digests (…@sha256:…) to make the build repeatable.
 ARG BASE=docker.io/library/node:26-bookworm-slim
+# The same release of Debian. It needs no Node.js, because the download holds that of BASE.
+ARG RUNTIME=docker.io/library/debian:bookworm-slim
 
 FROM $BASE AS build
-WORKDIR /app
+WORKDIR /source
 COPY . .
-# Without install scripts, nothing is compiled where RocksDB has no build. Nodes use LMDB there.
-RUN npm ci --ignore-scripts --no-audit --no-fund && npm run stage -- --engines \
-  && rm -rf dist/node_modules/@nxtedition/rocksdb/deps dist/node_modules/@nxtedition/rocksdb/prebuilds.zip
+RUN npm run download && mkdir /app && tar -xzf release/*.tar.gz -C /app --strip-components 1
+# The one library of Node.js that a slim Debian lacks.
+RUN cp -L /lib/*/libatomic.so.1 /
 
-FROM $BASE
+FROM $RUNTIME
 LABEL org.opencontainers.image.title="Caucus" \
   org.opencontainers.image.description="A distributed key-value store" \
   org.opencontainers.image.licenses="MIT"
-COPY --from=build /app/LICENSE /app/NOTICE /app/
-COPY --from=build /app/dist/node_modules /app/node_modules
-COPY --from=build /app/deploy/caucus-probe /usr/local/bin/
-RUN ln -s /app/node_modules/@caucus/cli/bin/caucus.js /usr/local/bin/caucus \
+COPY --from=build /libatomic.so.1 /usr/lib/
+COPY --from=build /app /app
+COPY --from=build /source/deploy/caucus-probe /usr/local/bin/
+RUN ln -s /app/bin/caucus /app/node/bin/node /usr/local/bin/ \
   && install -d -o 65532 -g 65532 -m 700 /data /backups
 # A number, so that Kubernetes can tell that it is not root.
 USER 65532:65532

@@ -103,8 +103,9 @@ test(
         (await first.exec(...services["caucus-1"].healthcheck.test.slice(1)).ended).code;
       assert.deepEqual([await health(), await readiness()], [0, 0]);
       assert.doesNotMatch(sandbox.logs(), /chmod/);
-      const trace = bundleTrace("/usr/local/bin/caucus", "/data/.traced", 11_000);
-      const traced = await outputOf(first.exec("env", "-i", process.execPath, ...trace));
+      const program = "/app/lib/node_modules/@caucus/cli/bin/caucus.js";
+      const trace = bundleTrace(program, "/data/.traced", 11_000);
+      const traced = await outputOf(first.exec("env", "-i", "/app/node/bin/node", ...trace));
       assert.deepEqual(bundlesIn(traced), ["node", "writer"]);
       await caucus(first, "kv put hello world");
       await caucus(first, "backup -");
