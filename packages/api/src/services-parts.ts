@@ -62,7 +62,9 @@ export const checkAnswer = answerOf({
   name: string,
   notes: string,
   type: { type: "string", enum: ["ttl", "http", "tcp", "grpc", "manual"] },
-  target: text("Of a URL, neither the credentials nor the query are shown."),
+  target: text(
+    "Of a URL, neither the credentials nor the query are shown. A script check has the type ttl, and the target `script`.",
+  ),
   interval_ms: integer("Between two probes, or the time to live."),
   status,
   output: text("Of the result that last changed the status."),

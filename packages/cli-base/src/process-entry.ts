@@ -8,7 +8,13 @@ export {
 } from "./process/garbage-collector.ts";
 export { type InterfaceAddress, interfaceAddresses, isInterface } from "./process/interfaces.ts";
 export { bytesWithProgress, chunksOf, firstLine, interruptible } from "./process/interruptible.ts";
-export { isPipedInto, type JobProcess, processesOf, signalJob } from "./process/job-processes.ts";
+export {
+  isPipedInto,
+  type JobProcess,
+  processesOf,
+  signalGroup,
+  signalJob,
+} from "./process/job-processes.ts";
 export { guardMemory, guardWarnings } from "./process/memory-guard.ts";
 export { checkPorts, type WantedPort, whyNotListen } from "./process/port-check.ts";
 export {

@@ -30,6 +30,7 @@ import { registerCatalogWrites } from "./writes/catalog-writes.ts";
 export { AclCopy } from "./acl/acl-copy.ts";
 export { type AclMistake, adoptDatacenter } from "./acl/stored-acls.ts";
 export { HIDDEN } from "./acl/tokens.ts";
+export { durationText } from "./calls/duration.ts";
 export { type AgentFile, type AgentFiles, readAgentFiles } from "./files/agent-files.ts";
 export { differencesOfConsul, type OwnSettings } from "./files/agent-settings.ts";
 export { NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "./reads/records.ts";

@@ -6,6 +6,7 @@ import { readFailureText, readTextFile } from "@caucus/cli-base";
 import { type AgentFile, type AgentFiles, type OwnSettings, readAgentFiles } from "@caucus/consul";
 import type { RegistryOptions, RunningRegistry } from "@caucus/registry";
 import type { AgentSettings } from "./options/settings.ts";
+import { runScript } from "./script-check.ts";
 
 const FILES_MAX = 2_000;
 const TOLD_MISTAKES_MAX = 10;
@@ -23,10 +24,12 @@ export function withConsulDirectory(
   start: (options: RegistryOptions) => RunningRegistry,
 ): RegistryWithFiles {
   const directory = settings.registry?.consulDirectory;
-  if (directory === undefined) return start({});
+  const scripts = settings.registry?.allowsScripts ? { runScript } : {};
+  if (directory === undefined) return start(scripts);
   /** Undefined until the start has read the files. */
   let earlier: AgentFiles | undefined;
   const registry: RunningRegistry = start({
+    ...scripts,
     declarations() {
       const files = inDirectory(directory, () => {
         const read = readAgentFiles(filesIn(directory), ownSettingsOf(settings));
@@ -95,6 +98,7 @@ function ownSettingsOf({
     hasDefaultToken: flags.consulDefaultTokenFile !== undefined,
     hasDnsToken: dns === undefined || flags.dnsTokenFile !== undefined,
     demandsCertificates: flags.clientCertAuth,
+    allowsScripts: registry?.allowsScripts,
   };
 }
 

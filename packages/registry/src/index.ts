@@ -26,6 +26,13 @@ export { hostIn, placeOf } from "./core/places.ts";
 export { factsOf, metaOfFacts } from "./core/presence/fleet-agents.ts";
 export { FLEET_RENEW_EVERY_MS } from "./core/presence/presences.ts";
 export type { Rumour } from "./core/presence/suspicions.ts";
+export {
+  argsProblem,
+  checkTypeOf,
+  SCRIPT,
+  SCRIPT_INTERVAL_MS_MIN,
+  withArgs,
+} from "./core/script-checks.ts";
 export { entriesOfName, registeredName } from "./core/servers-alias.ts";
 export { addressOf, type ServiceEntry, type ServiceView, weightOf } from "./core/service-view.ts";
 export { countStatuses } from "./core/status-counts.ts";
@@ -44,6 +51,7 @@ export type { RegistryWrites } from "./driver/registry-writes.ts";
 export { indexOfTopic, type Topic } from "./driver/waiters.ts";
 export { decodeSharedPage, encodeSharedPage, packRows, unpacked } from "./member/packed-pages.ts";
 export { SharedFeed, type SharedPage } from "./member/shared-feed.ts";
+export type { RunScript, ScriptResult } from "./probes/script-probe.ts";
 export {
   type NodeWithoutGossip,
   type RegistryOptions,

@@ -29,6 +29,7 @@ import {
   metaOfFacts,
   NO_GOSSIP_KEY,
 } from "./core/presence/fleet-agents.ts";
+import { argsOf } from "./core/script-checks.ts";
 import type { AttachedCheck } from "./driver/attached-checks.ts";
 import { type AgentLink, KnownUsers } from "./driver/known-users.ts";
 import { SYSTEM_TIMERS } from "./driver/pauses.ts";
@@ -40,6 +41,7 @@ import { RegistrySource } from "./member/registry-source.ts";
 import type { AuthorityPaths } from "./probes/authorities.ts";
 import { Dialer } from "./probes/dialer.ts";
 import { createProbe } from "./probes/probe.ts";
+import { type RunScript, withScripts } from "./probes/script-probe.ts";
 
 interface Declarations {
   readonly services: readonly Registration[];
@@ -55,6 +57,8 @@ export interface RegistryOptions {
   readonly services?: readonly Registration[] | undefined;
   /** Reads further instances, and the checks of the node: at the start, and for each `reload`. Default none. */
   readonly declarations?: (() => Declarations) | undefined;
+  /** Runs the commands of the checks in `services` and `declarations`. Default: none is run. */
+  readonly runScript?: RunScript | undefined;
   /** The only IP addresses and networks, such as `10.0.0.0/8`, to which checks may go. Default all. */
   readonly checkNetworks?: readonly string[] | undefined;
   /** Where checks find certificate authorities. Default the usual places of the system. */
@@ -118,7 +122,7 @@ export function startRegistryOf(
   options: RegistryOptions,
   logger: Logger,
 ): RunningRegistry {
-  const { allowsLinkLocal = false, leavesOnStop = false, nodeMeta = [] } = options;
+  const { allowsLinkLocal = false, leavesOnStop = false, nodeMeta = [], runScript } = options;
   const gossip = "facts" in self ? undefined : self;
   const currentMeta = (): Pairs =>
     "facts" in self ? [...nodeMeta, ...metaOfFacts(self.facts())] : nodeMeta;
@@ -132,6 +136,7 @@ export function startRegistryOf(
       : [];
   const readAll = (): Required<Declarations> => declarationsOf(own, options);
   let read = readAll();
+  const probe = createProbe(new Dialer(rule, options.authorityPaths ?? {}));
   const registry = new Registry({
     definition,
     currentMeta,
@@ -143,7 +148,8 @@ export function startRegistryOf(
     declaredChecks: () => read.checks,
     attachedChecks: () => read.attachedChecks,
     witness: witnessOf(gossip),
-    probe: createProbe(new Dialer(rule, options.authorityPaths ?? {})),
+    declaredScript: (id, checkId) => runScript && scriptIn(read, id, checkId),
+    probe: runScript ? withScripts(probe, runScript) : probe,
   });
   const users =
     home.kind === "agent"
@@ -201,6 +207,13 @@ function declarationsOf(
       services.every(({ id }) => id !== instance),
     ),
   };
+}
+
+function scriptIn(read: Required<Declarations>, id: string, checkId: string): Check | undefined {
+  const ofInstance =
+    read.services.find((each) => each.id === id)?.checks ??
+    read.attachedChecks.flatMap(({ check, instance }) => (instance === id ? check : []));
+  return (id === "" ? read.checks : ofInstance).find((each) => each.id === checkId && argsOf(each));
 }
 
 function checkedDefinition(

@@ -16,6 +16,7 @@ import {
   STATE_LEVEL,
 } from "@caucus/kv";
 import type { Rumour } from "../src/core/presence/suspicions.ts";
+import type { DeclaredScript } from "../src/driver/own-checks.ts";
 import type { ClusterLink, Probe, Timers } from "../src/driver/ports.ts";
 import { Registry } from "../src/driver/registry.ts";
 
@@ -29,6 +30,7 @@ export class SmallWorld {
   /** What the nodes have logged as warnings. */
   readonly warned: string[] = [];
   probe: Probe = async () => ({ status: "passing", output: "" });
+  declaredScript: DeclaredScript = () => undefined;
   /** Runs before each write at a node that the state level allows, and may fail it. */
   beforeWrite: (node: string, command: RegistryCommand, by: "node" | "client") => void = () => {};
   /** How long a page takes to reach a node's copy. */
@@ -115,6 +117,7 @@ export class SmallWorld {
       },
       leadership: name === "leader" ? leadership : undefined,
       probe: (check, signal) => this.probe(check, signal),
+      declaredScript: (id, checkId) => this.declaredScript(id, checkId),
       witness: {
         rumours: () => [...this.rumours.values()],
         tell: (failing) => this.rumours.set(name, { name, state: "live", failing }),

@@ -34,26 +34,33 @@ export interface Watched {
 
 /**
  * This process may be killed before it learns the program's id. So the watchdog starts first, and the
- * program begins as a shell that reports its own id, and only then replaces itself.
+ * program begins as a shell that reports its own id, and only then replaces itself. With `joinsOutput`,
+ * that shell also sends the program's errors to its output, so that the two keep their order.
  */
 export function spawnWatched(
   [file = "", ...args]: readonly string[],
   env: Environment,
   stdio: readonly (IOType | number)[] = ["inherit", "inherit", "inherit"],
+  joinsOutput = false,
 ): Watched {
   const watchdog = startWatchdog();
-  if (watchdog !== undefined && canShellStart(file, env)) {
-    const script = `echo $$ >&3; ${OF_SHELL.map((name) => restore(name, env[name])).join("; ")}; exec "$@" 3>&-`;
-    const program = spawn(SHELL, ["-c", script, "caucus", file, ...args], {
-      env,
-      stdio: [...stdio, watchdog.stdin],
-      detached: true,
-    });
+  try {
+    if (watchdog !== undefined && canShellStart(file, env)) {
+      const script = `echo $$ >&3; ${OF_SHELL.map((name) => restore(name, env[name])).join("; ")}; exec "$@" 3>&-${joinsOutput ? " 2>&1" : ""}`;
+      const program = spawn(SHELL, ["-c", script, "caucus", file, ...args], {
+        env,
+        stdio: [...stdio, watchdog.stdin],
+        detached: true,
+      });
+      return { program, watchdog };
+    }
+    const program = spawn(file, args, { env, stdio: [...stdio], detached: HAS_GROUPS });
+    if (program.pid !== undefined) watchdog?.stdin?.write(`${program.pid}\n`);
     return { program, watchdog };
+  } catch (thrown) {
+    watchdog?.kill("SIGKILL");
+    throw thrown;
   }
-  const program = spawn(file, args, { env, stdio: [...stdio], detached: HAS_GROUPS });
-  if (program.pid !== undefined) watchdog?.stdin?.write(`${program.pid}\n`);
-  return { program, watchdog };
 }
 
 /**
@@ -82,7 +89,7 @@ function startWatchdog(): ChildProcess | undefined {
     stdio: ["pipe", "ignore", "ignore"],
     detached: true,
   });
-  // Starting the program may throw, and this process must still be able to end.
+  // It waits for the end of this process, so it must not keep that alive.
   shell.unref();
   shell.stdin?.on("error", () => {});
   return shell.on("error", () => {}).pid === undefined ? undefined : shell;

@@ -16,7 +16,7 @@ export interface ServiceCheck {
   readonly name: string;
   readonly notes: string;
   readonly type: "ttl" | "http" | "tcp" | "grpc" | "manual";
-  /** Of a URL, neither the credentials nor the query are shown. */
+  /** Of a URL, neither the credentials nor the query are shown. A script check has the type ttl, and the target `script`. */
   readonly target: string;
   /** Between two probes, or the time to live. */
   readonly intervalMs: number;

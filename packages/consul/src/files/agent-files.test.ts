@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { registrationProblem } from "@caucus/kv";
-import type { Check } from "@caucus/registry";
+import { type Check, checkTypeOf } from "@caucus/registry";
 import { readAgentFiles } from "./agent-files.ts";
 import { differencesOfConsul, type OwnSettings } from "./agent-settings.ts";
 
@@ -270,4 +270,37 @@ test("V31: the same list judges a running Consul, whose defaults are no differen
     "dns_config.only_passing",
     "watches",
   ]);
+});
+
+test("V34: only the node's own option makes a check with args a script", () => {
+  const readWith = (text: string, allowsScripts = true) =>
+    readAgentFiles([{ name: "f", read: () => text }], { allowsScripts });
+  const lone = (more: string) => `check { name = "a" ${more} }`;
+  const plain = lone('args = ["df"] interval = "200ms"');
+  const [script] = readWith(plain).checks;
+  assert.ok(script !== undefined);
+  assert.deepEqual(
+    [checkTypeOf(script), script.intervalMs, script.timeoutMs],
+    ["script", 1_000, 30_000],
+  );
+  assert.doesNotMatch(JSON.stringify(script), /df/);
+  for (const setting of ["enable_script_checks", "enable_local_script_checks"]) {
+    const { checks, differences } = readWith(`${setting} = true ${plain}`, false);
+    assert.ok(checks.every(isStuck));
+    assert.match(`${differences[0]}`, new RegExp(`${setting}.*--local-script-checks`));
+  }
+  assert.deepEqual(readWith("enable_local_script_checks = true").differences, []);
+
+  const typesOf = (text: string) => readWith(text).checks.map(checkTypeOf).join();
+  assert.equal(typesOf(lone('args = ["df"] interval = "1s" docker_container_id = "c"')), "manual");
+  assert.equal(typesOf(lone('args = ["df"] interval = "1s" tcp = "a:1"')), "tcp");
+  // Unlike a TTL check, a script can do without its id.
+  assert.equal(typesOf(`${plain} ${plain.replace("df", "du")}`), "script,script");
+  for (const [more, says] of [
+    ['args = "df" interval = "1s"', /args must be an array/],
+    ['args = ["", "a"] interval = "1s"', /must begin with a program/],
+    ['args = ["df"]', /must have an Interval with args/],
+    ['args = ["df"] ttl = "1s"', /either TTL, or one of args/],
+  ] as const)
+    assert.match(readWith(lone(more)).mistakes.join(), says);
 });

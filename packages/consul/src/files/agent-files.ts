@@ -58,7 +58,7 @@ type Settings = Record<string, unknown>;
 
 /** A service or check replaces one with the same id in an earlier file. Never throws. */
 export function readAgentFiles(files: readonly AgentFile[], own: OwnSettings = {}): AgentFiles {
-  const directory = new AgentDirectory();
+  const directory = new AgentDirectory(own.allowsScripts === true);
   for (const file of files) directory.add(file);
   return directory.finish(own);
 }
@@ -73,6 +73,11 @@ class AgentDirectory {
   readonly #differences: string[] = [];
   readonly #notes: string[] = [];
   readonly #mistakes: { readonly holder: string | undefined; readonly text: string }[] = [];
+  readonly #allowsScripts: boolean;
+
+  constructor(allowsScripts: boolean) {
+    this.#allowsScripts = allowsScripts;
+  }
 
   add({ name: file, read }: AgentFile): void {
     this.#attempt(file, NODE, ({ harmlessMistake }) => {
@@ -203,6 +208,7 @@ class AgentDirectory {
   #attempt(file: string, holder: string, read: (report: FileReport) => unknown): boolean {
     try {
       read({
+        allowsScripts: this.#allowsScripts,
         note: (text) => void this.#notes.push(`${file}: ${text}`),
         differs: (text) => void this.#differences.push(`${file}: ${text}`),
         mistake: (text) => this.#note(file, holder, text),

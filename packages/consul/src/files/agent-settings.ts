@@ -17,6 +17,7 @@ export interface OwnSettings {
   readonly hasDefaultToken?: boolean | undefined;
   readonly hasDnsToken?: boolean | undefined;
   readonly demandsCertificates?: boolean | undefined;
+  readonly allowsScripts?: boolean | undefined;
 }
 
 /** A setting by which Consul would answer otherwise than Caucus. It never has a value, which may be a secret. */
@@ -149,6 +150,18 @@ const SETTINGS: readonly Setting[] = [
     fields: "DNSARecordLimit",
     differs: isSet,
     here: "DNS returns as many records as fit",
+  },
+  {
+    name: "enable_local_script_checks",
+    fields: "EnableLocalScriptChecks",
+    differs: (value, own) => isOn(value) && !own.allowsScripts,
+    here: "a node runs the script checks in its files only with --local-script-checks",
+  },
+  {
+    name: "enable_script_checks",
+    fields: "EnableRemoteScriptChecks",
+    differs: isOn,
+    here: "the API refuses script checks, and a node runs those in its files only with --local-script-checks",
   },
   { name: "watches", fields: "Watches", differs: isSet, here: "no handler is ever run" },
   { name: "connect.enabled", differs: isOn, here: "there is no service mesh" },

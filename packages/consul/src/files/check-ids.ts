@@ -3,7 +3,7 @@
  * the other one goes on under another id wherever that is safe, so that no instance loses a check.
  */
 import { isDeepStrictEqual } from "node:util";
-import type { Check } from "@caucus/registry";
+import { type Check, checkTypeOf } from "@caucus/registry";
 import { quote } from "@caucus/server/http";
 
 export interface HeldCheck {
@@ -45,8 +45,8 @@ export function withUniqueIds(all: readonly HeldCheck[], report: ClashReport): H
         `the check ${quote(id)} replaces ${earlier.file === later.file ? "an earlier one in this file" : `that of ${earlier.file}`}`,
       );
     // Heartbeats are sent to the id, so a check with a TTL can't do without it.
-    else if (earlier.check.type !== "ttl") rename(earlier, later);
-    else if (later.check.type === "ttl") report.mistake(earlier, clashText(id, later));
+    else if (checkTypeOf(earlier.check) !== "ttl") rename(earlier, later);
+    else if (checkTypeOf(later.check) === "ttl") report.mistake(earlier, clashText(id, later));
     else {
       byId.set(id, earlier);
       rename(later, earlier);
@@ -58,7 +58,7 @@ export function withUniqueIds(all: readonly HeldCheck[], report: ClashReport): H
 /** A later file overrides on purpose. A check that is not probed would be critical for ever under a new id. */
 function isReplaced(earlier: HeldCheck, later: HeldCheck): boolean {
   const { check, file, holder, isSuperseded = false } = earlier;
-  const isProbe = check.type !== "ttl" && check.type !== "manual";
+  const isProbe = checkTypeOf(check) !== "ttl" && check.type !== "manual";
   return (
     holder === later.holder &&
     (file !== later.file || isSuperseded || !isProbe || isDeepStrictEqual(check, later.check))

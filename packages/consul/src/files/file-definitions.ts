@@ -2,17 +2,25 @@
 import { isDeepStrictEqual } from "node:util";
 import { parseAddress, parseIp } from "@caucus/base";
 import { checksProblem, registrationProblem, TIME_MS_MAX } from "@caucus/kv";
-import { type Check, newCheck, type Registration } from "@caucus/registry";
+import {
+  argsProblem,
+  type Check,
+  checkTypeOf,
+  newCheck,
+  type Registration,
+  SCRIPT_INTERVAL_MS_MIN,
+  withArgs,
+} from "@caucus/registry";
 import { invalid, quote } from "@caucus/server/http";
 import { blocksOf, HclBlock, type HclValue } from "../parse-hcl.ts";
 import { checkedId, readCheck, readRegistration, required } from "../writes/definitions.ts";
-import { Fields, keyOf } from "../writes/fields.ts";
+import { Fields, keyOf, textsOf } from "../writes/fields.ts";
 
 /** The settings of the checks that Caucus does not run. */
-const NOT_RUN =
-  "args script script_args docker_container_id udp h2ping os_service alias_node alias_service".split(
-    " ",
-  );
+const NOT_RUN = "script docker_container_id udp h2ping os_service alias_node alias_service".split(
+  " ",
+);
+const ARGS = ["args", "script_args"];
 const CONNECT_KINDS = /^(connect-proxy|(mesh|terminating|ingress|api)-gateway)$/;
 /** The keys of these blocks are the user's own, so their spelling counts. */
 const MAPS = ["meta", "header", "taggedaddresses"];
@@ -28,6 +36,8 @@ const UNUSABLE: ReadonlyMap<string, RegExp> = new Map([
 const RESULTS_MAX = 1_000;
 
 export interface FileReport {
+  /** V34: without this, no command is read. */
+  readonly allowsScripts: boolean;
   /** For a reading that costs nobody an answer. */
   note(text: string): void;
   /** V31: for what Consul's clients would get, and ours don't. */
@@ -135,7 +145,9 @@ export function textAt({ items }: HclBlock, name: string): string {
 
 /** Whether a block with an unknown name has a setting that only checks have. */
 export function isLikeCheck({ items }: HclBlock): boolean {
-  const keys = [...NOT_RUN, "ttl", "interval", "http", "tcp", "grpc", "service_id"].map(keyOf);
+  const keys = [...NOT_RUN, ...ARGS, "ttl", "interval", "http", "tcp", "grpc", "service_id"].map(
+    keyOf,
+  );
   return items.some(([name]) => keys.includes(keyOf(name)));
 }
 
@@ -226,9 +238,29 @@ function withinLimits(check: Check, { differs }: FileReport): Check {
 
 /** Leaving out a check that can't be run would make its instance look healthier than it may be. */
 function checkIn(fields: Fields, id: string, name: string, report: FileReport): Check {
-  const setting = NOT_RUN.find((each) => [fields.take(each) ?? []].flat().some(Boolean));
-  if (setting === undefined) return withinLimits(readCheck(fields, id, name), report);
-  const output = `Caucus does not run a check with ${setting}; replace it with one of HTTP, TCP or gRPC, or send heartbeats to one with a TTL`;
+  const isSet = (value: unknown): boolean => [value ?? []].flat().some(Boolean);
+  const setting = NOT_RUN.find((each) => isSet(fields.take(each)));
+  const args = ARGS.map((each) => fields.take(each)).find(isSet);
+  if (setting === undefined && (args === undefined || report.allowsScripts)) {
+    const check = withinLimits(readCheck(fields, id, name, args !== undefined), report);
+    return args === undefined ? check : withCommand(check, textsOf("args", args), report);
+  }
+  const output =
+    setting === undefined
+      ? "Caucus runs a check with args only if its node has --local-script-checks"
+      : `Caucus does not run a check with ${setting}; replace it with one of HTTP, TCP or gRPC, or send heartbeats to one with a TTL`;
   report.differs(`the check ${quote(id)} counts as critical. ${output}`);
   return newCheck({ id: checkedId(id), name, type: "manual", notes: fields.text("Notes"), output });
+}
+
+/** As in Consul, a check that also has a target in the network probes only that. */
+function withCommand(check: Check, args: readonly string[], { note }: FileReport): Check {
+  if (checkTypeOf(check) !== "script") {
+    note(`"args" of the check ${quote(check.id)} is ignored, as it has ${check.type}`);
+    return check;
+  }
+  const problem = argsProblem(args);
+  if (problem !== undefined) throw invalid(problem);
+  const intervalMs = Math.max(check.intervalMs, SCRIPT_INTERVAL_MS_MIN);
+  return withArgs({ ...check, intervalMs }, args);
 }

@@ -4,7 +4,13 @@
  */
 import { createHash } from "node:crypto";
 import { spellingOf } from "@caucus/kv";
-import type { Check, Instance, RegistryNode, ServiceEntry } from "@caucus/registry";
+import {
+  type Check,
+  checkTypeOf,
+  type Instance,
+  type RegistryNode,
+  type ServiceEntry,
+} from "@caucus/registry";
 import type { Shape } from "../filter/compile-filter.ts";
 
 export const PRESENCE_CHECK = "serfHealth";
@@ -170,7 +176,7 @@ export function nodeChecks(node: RegistryNode): CheckBody[] {
   const checks = [
     ...(node.state === "external" ? [] : [presence]),
     ...maintenanceOf(NODE_MAINTENANCE, "Node Maintenance Mode", node.maintenance),
-    ...node.checks,
+    ...node.checks.map(shown),
   ];
   return checks.map((check) => checkBody(check, spellingOf(node), node, undefined));
 }
@@ -178,9 +184,13 @@ export function nodeChecks(node: RegistryNode): CheckBody[] {
 export function instanceChecks(instance: Instance, node: RegistryNode): CheckBody[] {
   const { checks, id, maintenance } = instance;
   const more = maintenanceOf(SERVICE_MAINTENANCE + id, "Service Maintenance Mode", maintenance);
-  return [...more, ...checks].map((check) =>
+  return [...more, ...checks.map(shown)].map((check) =>
     checkBody(check, spellingOf(node), instance, instance),
   );
+}
+
+function shown(check: Check): Shown {
+  return checkTypeOf(check) === "script" ? { ...check, type: "script" } : check;
 }
 
 function maintenanceOf(id: string, name: string, notes: string | undefined): Shown[] {

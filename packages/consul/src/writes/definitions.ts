@@ -7,6 +7,7 @@ import {
   newCheck,
   newRegistration,
   type Registration,
+  SCRIPT,
 } from "@caucus/registry";
 import { invalid, quote } from "@caucus/server/http";
 import { NO_CONNECT, NO_SCOPES } from "../calls/refusals.ts";
@@ -89,11 +90,11 @@ export function checksIn(fields: Fields): Fields[] {
     .filter((check) => !check.isEmpty);
 }
 
-/** A check that the node runs. Takes all the other fields. */
-export function readCheck(fields: Fields, id: string, name: string): Check {
+/** A check that the node runs. Takes all the other fields. The reader of a file takes `args` before. */
+export function readCheck(fields: Fields, id: string, name: string, hasArgs = false): Check {
   fields.refuse(
     "Args ScriptArgs Script DockerContainerID",
-    "checks that run commands are not supported; let the command send heartbeats to a TTL check",
+    "checks that run commands are taken only from a node's own files, with --local-script-checks",
   );
   fields.refuse(
     "UDP H2PING OSService AliasNode AliasService",
@@ -107,7 +108,7 @@ export function readCheck(fields: Fields, id: string, name: string): Check {
     name,
     notes: fields.text("Notes"),
     status: statusIn(fields),
-    ...readProbe(fields),
+    ...readProbe(fields, hasArgs),
     followsRedirects: !fields.boolean("DisableRedirects"),
     removeAfterMs: fields.durationMs("DeregisterCriticalServiceAfter"),
     successesToPass: count("SuccessBeforePassing"),
@@ -118,18 +119,19 @@ export function readCheck(fields: Fields, id: string, name: string): Check {
   return check;
 }
 
-function readProbe(fields: Fields): Pick<Check, "type"> & Partial<Check> {
+function readProbe(fields: Fields, hasArgs: boolean): Pick<Check, "type"> & Partial<Check> {
   const [ttlMs, intervalMs] = [fields.durationMs("TTL"), fields.durationMs("Interval")];
   const targets = (["http", "tcp", "grpc"] as const)
     .map((type) => ({ type, target: fields.text(type.toUpperCase()) }))
     .filter(({ target }) => target !== "");
   // Of several targets, Consul runs the first in this order.
-  const [probe] = targets;
+  const probe = targets[0] ?? (hasArgs ? SCRIPT : undefined);
+  const kinds = hasArgs ? "args, HTTP, TCP" : "HTTP, TCP";
   if ((probe === undefined) === (ttlMs === 0)) {
-    throw invalid("a check must have either TTL, or one of HTTP, TCP and GRPC");
+    throw invalid(`a check must have either TTL, or one of ${kinds} and GRPC`);
   }
   if ((probe === undefined) !== (intervalMs === 0)) {
-    throw invalid("a check must have an Interval with HTTP, TCP or GRPC, and none with TTL");
+    throw invalid(`a check must have an Interval with ${kinds} or GRPC, and none with TTL`);
   }
   const type: Check["type"] = probe?.type ?? "ttl";
   const given = {
@@ -143,7 +145,7 @@ function readProbe(fields: Fields): Pick<Check, "type"> & Partial<Check> {
   const timeoutMs = Math.min(fields.durationMs("Timeout"), TIME_MS_MAX);
   const request = type === "http" ? readRequest(fields) : {};
   fields.passOver("TCPUseTLS GRPCUseTLS Method Header Body");
-  return { ...given, ...request, timeoutMs: type === "ttl" ? 0 : timeoutMs };
+  return { ...given, ...request, timeoutMs: probe === undefined ? 0 : timeoutMs };
 }
 
 /**

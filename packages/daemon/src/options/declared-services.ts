@@ -2,7 +2,7 @@
 import { CaucusError } from "@caucus/base";
 import type { TableKeys, TableListOption } from "@caucus/cli-base";
 import type { Registration } from "@caucus/registry";
-import { type GivenInstance, registrationOf } from "@caucus/registry/given-instance";
+import { checkTypeOf, type GivenInstance, registrationOf } from "@caucus/registry/given-instance";
 
 type Declared = GivenInstance & { readonly name?: string; readonly id?: string };
 type CheckKeys = keyof NonNullable<GivenInstance["checks"]>[number];
@@ -15,6 +15,7 @@ const CHECK_KEYS: Readonly<Record<CheckKeys, TableKeys[string]>> = {
   http: "string",
   tcp: "string",
   grpc: "string",
+  args: "strings",
   interval_ms: "integer",
   timeout_ms: "integer",
   remove_after_ms: "integer",
@@ -57,7 +58,7 @@ export const SERVICES_OPTION: TableListOption = {
       return `two instances have the id ${JSON.stringify(id)}, which is the name unless id is set`;
     }
     try {
-      registrationOf(table.name, id, table);
+      registrationOf(table.name, id, table, "file");
       return undefined;
     } catch (thrown) {
       return CaucusError.from(thrown).message;
@@ -65,11 +66,18 @@ export const SERVICES_OPTION: TableListOption = {
   },
 };
 
-/** `texts`: the value of the option. */
-export function declaredServices(texts: readonly string[]): readonly Registration[] {
+/** `texts`: the value of the option. Throws CaucusError `invalid_argument` for a script that is not allowed. */
+export function declaredServices(
+  texts: readonly string[],
+  allowsScripts = true,
+): readonly Registration[] {
   return texts.map((text) => {
     const table = JSON.parse(text) as Declared;
-    return registrationOf(table.name ?? "", idOf(table), table);
+    if (!allowsScripts && table.checks?.some(({ args }) => args !== undefined)) {
+      const message = `the service ${JSON.stringify(idOf(table))} has a check with args, which needs --local-script-checks`;
+      throw new CaucusError("invalid_argument", message);
+    }
+    return registrationOf(table.name ?? "", idOf(table), table, "file");
   });
 }
 
@@ -87,7 +95,7 @@ export function describeService({
     address,
     port: port || "",
     tags: tags.join("+"),
-    checks: checks.map(({ type }) => type).join("+"),
+    checks: checks.map(checkTypeOf).join("+"),
   };
   const given = Object.entries(facts).filter(([, value]) => value !== "");
   return `${service} (${given.map((fact) => fact.join("=")).join(" ")})`;

@@ -35,16 +35,22 @@ export const REGISTRY_SCHEMA = {
     placeholder: "NETWORK",
     doc: "The only IP addresses and networks to which this node's checks may connect, such as 10.0.0.0/8,127.0.0.1. Without it, all are allowed.",
   },
+  localScriptChecks: {
+    type: "flag",
+    doc: "Runs the checks with args in this node's configuration file and in --consul-config-dir, as the node's user. Whoever may write those files can then run programs. No API accepts such a check.",
+  },
 } as const satisfies AnySchema;
 
 export type RegistryFlags = FlagsOf<typeof REGISTRY_SCHEMA>;
 
 export interface RegistrySettings extends RegistryOptions {
   readonly tokenFile: string | undefined;
+  readonly allowsScripts?: boolean | undefined;
   readonly consulDirectory?: string | undefined;
   readonly defaultTokenFile?: string | undefined;
 }
 
+/** @throws CaucusError `invalid_argument` */
 export function registrySettings(flags: RegistryFlags & ConsulFlags): RegistrySettings {
   const nodeMeta = flags.nodeMeta.map((text) => {
     const [key = "", ...value] = text.split("=");
@@ -53,7 +59,8 @@ export function registrySettings(flags: RegistryFlags & ConsulFlags): RegistrySe
   const { NODE_EXTRA_CA_CERTS, SSL_CERT_DIR, SSL_CERT_FILE } = process.env;
   return {
     nodeMeta: [...new Map(nodeMeta)],
-    services: declaredServices(flags.services),
+    services: declaredServices(flags.services, flags.localScriptChecks),
+    allowsScripts: flags.localScriptChecks,
     tokenFile: flags.agentTokenFile,
     consulDirectory: flags.consulConfigDir,
     defaultTokenFile: flags.consulDefaultTokenFile,

@@ -54,11 +54,11 @@ export function Check({ check, instance, node }: CheckProps): VNode {
         <h3>{visible(name)}</h3>
         <span class="faint">
           {ofNode && "of the node · "}
-          {type === "ttl"
+          {type === "ttl" && target === ""
             ? `needs a heartbeat every ${duration(intervalMs)}`
             : isRun
               ? visible(
-                  `${type === "http" ? "" : `${type} `}${target}, every ${duration(intervalMs)}`,
+                  `${type === "http" || type === "ttl" ? "" : `${type} `}${target}, every ${duration(intervalMs)}`,
                 )
               : "set by hand"}
           {atMs > 0 && ` · ${isRun ? `${status} since` : "at"} ${moment(atMs)}`}

@@ -50,7 +50,7 @@ function noteProbe(check: Fields, hasAgent: boolean, notes: Notes): void {
   const runsCommand = type === "script" || type === "docker" || args;
   if (hasAgent && runsCommand)
     notes.add(
-      "checks that run commands, which count as critical; let the commands send heartbeats to TTL checks",
+      "checks that run commands; an agent runs those with args in its files if it has --local-script-checks, and the others must become TTL checks",
       `${node}/${id}`,
     );
   if (!hasAgent && (runsCommand || http || tcp))

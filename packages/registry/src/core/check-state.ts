@@ -1,5 +1,6 @@
 /** What the owning node knows about one check, and what it wants the cluster to record. */
 import { CHECK_STATUSES, type Check, type CheckResult, type CheckStatus } from "@caucus/kv";
+import { argsOf, checkTypeOf } from "./script-checks.ts";
 
 /** V2: a check that gets worse so often within this time flaps. That is five flips. */
 const WORSENINGS_MAX = 3;
@@ -8,6 +9,13 @@ const FLAP_WINDOW_MS = 60_000;
 const CALM_MS = 30_000;
 
 const NEVER: number = Number.POSITIVE_INFINITY;
+
+const NO_COMMAND = "the files of its node have no command for this check";
+
+export interface ProbeResult extends CheckResult {
+  /** The status counts at once, however many results in a row the check waits for. */
+  readonly skipsThresholds?: boolean;
+}
 
 export class CheckState {
   readonly check: Check;
@@ -27,7 +35,12 @@ export class CheckState {
     this.#live = { status: check.status, output: check.output };
     this.#wanted = this.#live;
     this.#sinceMs = nowMs;
-    this.#expiresAtMs = check.type === "ttl" ? nowMs + check.intervalMs : NEVER;
+    this.#expiresAtMs = this.isProbed ? NEVER : nowMs + check.intervalMs;
+  }
+
+  /** V34: a script check without a local command is not, and expires like a TTL. */
+  get isProbed(): boolean {
+    return this.check.type !== "ttl" || argsOf(this.check) !== undefined;
   }
 
   get live(): CheckResult {
@@ -59,7 +72,7 @@ export class CheckState {
     this.#set(result, nowMs);
   }
 
-  probed({ output, status }: CheckResult, nowMs: number): void {
+  probed({ output, skipsThresholds, status }: ProbeResult, nowMs: number): void {
     const { failuresToFail, failuresToWarn, successesToPass } = this.check;
     const hasFailed = status === "critical";
     this.#successes = hasFailed ? 0 : this.#successes + 1;
@@ -69,13 +82,17 @@ export class CheckState {
     const counts = hasFailed
       ? this.#failures >= failuresToFail
       : this.#successes >= successesToPass;
-    this.#set({ status: counts ? status : warns ? "warning" : before, output }, nowMs);
+    this.#set(
+      { status: counts || skipsThresholds ? status : warns ? "warning" : before, output },
+      nowMs,
+    );
   }
 
   advance(nowMs: number): void {
     const hasExpired = nowMs >= this.#expiresAtMs;
     if (hasExpired) this.#expiresAtMs = NEVER;
-    this.#set(hasExpired ? { status: "critical", output: "TTL expired" } : this.#live, nowMs);
+    const output = checkTypeOf(this.check) === "script" ? NO_COMMAND : "TTL expired";
+    this.#set(hasExpired ? { status: "critical", output } : this.#live, nowMs);
   }
 
   #set(result: CheckResult, nowMs: number): void {

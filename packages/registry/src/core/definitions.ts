@@ -2,13 +2,14 @@
 
 import { encodeUtf8 } from "@caucus/base";
 import { type Check, REGISTRY_LIMITS, type Registration, TIME_MS_MAX } from "@caucus/kv";
+import { checkTypeOf } from "./script-checks.ts";
 
 /** Fields that are undefined get their defaults. */
 type Given<Whole, Needed extends keyof Whole> = Pick<Whole, Needed> & {
   readonly [Name in keyof Whole]?: Whole[Name] | undefined;
 };
 
-const TIMEOUT_MS = 10_000;
+const TIMEOUTS_MS = { ttl: 0, manual: 0, http: 10_000, tcp: 10_000, grpc: 10_000, script: 30_000 };
 /** A service that names seconds has long been able to rely on Consul's minute. */
 const REMOVE_AFTER_MS_MIN = 60_000;
 
@@ -44,7 +45,7 @@ export function newCheck(given: Given<Check, "id" | "type">): Check {
     type,
     target,
     intervalMs,
-    timeoutMs: given.timeoutMs || (type === "ttl" || type === "manual" ? 0 : TIMEOUT_MS),
+    timeoutMs: given.timeoutMs || TIMEOUTS_MS[checkTypeOf({ type, target })],
     method: given.method || (type === "http" ? "GET" : ""),
     headers,
     body,

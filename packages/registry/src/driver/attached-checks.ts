@@ -8,6 +8,7 @@ import {
 } from "@caucus/kv";
 import { asDeclared, newCheck } from "../core/definitions.ts";
 import type { Follower } from "./follower.ts";
+import { outputClearings } from "./registry-writes.ts";
 
 export interface AttachedCheck {
   /** The id of the instance, which need not exist. */
@@ -99,8 +100,10 @@ export class AttachedChecks {
     if (life === undefined || instance === undefined) return;
     const { checks, id, node, service } = instance;
     const check = { ...attached.check, headers: [...attached.check.headers, MARK] };
+    const command = { kind: "set-check", node, id, service, checkId: check.id, check } as const;
     if (!checks.some((held) => isSame(CHECK_DEFINITION, held, check)))
-      await write({ kind: "set-check", node, id, service, checkId: check.id, check });
+      for (const each of [...outputClearings(this.#parts.follower.catalog, command), command])
+        await write(each);
     this.#setIn.set(attached, life);
   }
 

@@ -29,7 +29,7 @@ export class CheckRunner {
     this.#parts = parts;
     this.#changed = changed;
     this.#arm();
-    if (check.type !== "ttl") void this.#probe(parts.timers.random());
+    if (this.state.isProbed) void this.#probe(parts.timers.random());
   }
 
   /** V17: whether its probe should have given a result by now, so that its status may be out of date. */
@@ -54,11 +54,11 @@ export class CheckRunner {
     const { probe, timers } = this.#parts;
     const { check } = this.state;
     this.#dueMs = timers.nowMs();
-    const { output, status } = await probe(check, this.#stopped.signal);
+    const result = await probe(check, this.#stopped.signal);
     this.#dueMs = undefined;
     if (this.#stopped.signal.aborted) return;
     this.#cancelProbe = timers.after(share * check.intervalMs, () => void this.#probe(1));
-    this.state.probed({ status, output: clipOutput(output) }, timers.nowMs());
+    this.state.probed({ ...result, output: clipOutput(result.output) }, timers.nowMs());
     this.#settle();
   }
 

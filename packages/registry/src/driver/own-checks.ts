@@ -14,6 +14,7 @@ import {
 } from "@caucus/kv";
 import type { CatalogChange } from "../core/catalog.ts";
 import { failingText } from "../core/presence/suspicions.ts";
+import { argsOf, checkTypeOf } from "../core/script-checks.ts";
 import { CheckRunner } from "./check-runner.ts";
 import type { Follower } from "./follower.ts";
 import type { Pauses } from "./pauses.ts";
@@ -26,12 +27,16 @@ const WARN_EVERY_MS = 60_000;
 /** A report ends once its outputs have so many characters. */
 const REPORT_CHARACTERS = 32_768;
 
+/** The check with its command, if the node's files have one for that instance; the node's id is empty. */
+export type DeclaredScript = (id: string, checkId: string) => Check | undefined;
+
 export interface OwnChecksParts {
   readonly name: string;
   readonly follower: Follower;
   readonly link: ClusterLink;
   readonly witness: Witness;
   readonly probe: Probe;
+  readonly declaredScript?: DeclaredScript;
   readonly timers: Timers;
   readonly pauses: Pauses;
   readonly logger: Logger;
@@ -113,6 +118,18 @@ export class OwnChecks {
     for (const id of new Set(ids)) this.#adopt(id);
   }
 
+  /** Call this when the node's files have been read again. A new command changes nothing in the copy. */
+  redeclare(): void {
+    this.follow(this.#isOwner);
+  }
+
+  /** V34: of a script check, the copy gives only the last result. */
+  #asRun(id: string, stored: Check): Check {
+    const declared =
+      checkTypeOf(stored) === "script" && this.#parts.declaredScript?.(id, stored.id);
+    return declared ? { ...declared, status: stored.status, output: stored.output } : stored;
+  }
+
   #checked(id: string): Checked | undefined {
     if (!this.#isOwner) return undefined;
     const { follower, name } = this.#parts;
@@ -128,9 +145,10 @@ export class OwnChecks {
     const reusable = before?.createIndex === createIndex ? before.runners : [];
     const runners = checks
       .filter(({ type }) => type !== "manual")
+      .map((stored) => this.#asRun(id, stored))
       .map(
         (check) =>
-          reusable.find(({ state }) => isSame(CHECK_DEFINITION, state.check, check)) ??
+          reusable.find(({ state }) => runsAlike(state.check, check)) ??
           new CheckRunner(check, this.#parts, () => this.#changed(id)),
       );
     for (const runner of before?.runners ?? []) if (!runners.includes(runner)) runner.stop();
@@ -213,4 +231,9 @@ export class OwnChecks {
     }
     return reports;
   }
+}
+
+function runsAlike(one: Check, other: Check): boolean {
+  const hasSameArgs = argsOf(one)?.join("\0") === argsOf(other)?.join("\0");
+  return hasSameArgs && isSame(CHECK_DEFINITION, one, other);
 }

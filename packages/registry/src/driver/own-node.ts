@@ -18,7 +18,7 @@ import type { Follower } from "./follower.ts";
 import { OwnRegistrations } from "./own-registrations.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Timers } from "./ports.ts";
-import { isLastingRefusal, isRegistered, registering } from "./registry-writes.ts";
+import { isLastingRefusal, isRegistered, outputClearings, registering } from "./registry-writes.ts";
 import { writeAs } from "./write-as.ts";
 
 /** A node is cut off when it has not been level with its leader for so many renewals. */
@@ -269,7 +269,8 @@ export class OwnNode {
     const outcomes = await Promise.allSettled(
       commands.map(async ([declaring, registration]) => {
         const command = this.registrations.withLastResults(declaring);
-        await writeAs(this.#parts.link, command, this.#parts);
+        for (const each of [...outputClearings(catalog, command), command])
+          await writeAs(this.#parts.link, each, this.#parts);
         if (registration !== undefined) registrations.add(registration);
       }),
     );

@@ -3,11 +3,11 @@ import type {
   AclDemand,
   AclRights,
   CheckDefinition,
-  CheckResult,
   FeedCursor,
   FeedPage,
   RegistryCommand,
 } from "@caucus/kv";
+import type { ProbeResult } from "../core/check-state.ts";
 import type { ServiceVerb } from "../core/grants.ts";
 import type { Rumour } from "../core/presence/suspicions.ts";
 
@@ -49,8 +49,8 @@ export interface Witness {
   tell(failing: string): void;
 }
 
-/** Runs an HTTP, TCP or gRPC check once. Never rejects. The signal ends it, and its result is void then. */
-export type Probe = (check: CheckDefinition, signal?: AbortSignal) => Promise<CheckResult>;
+/** Runs a check once. Never rejects. The signal ends it, and its result is void then. */
+export type Probe = (check: CheckDefinition, signal?: AbortSignal) => Promise<ProbeResult>;
 
 /** One client. Refusals are CaucusError. An empty name stands for all services. */
 export interface RegistryUser {

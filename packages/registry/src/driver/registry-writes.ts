@@ -4,6 +4,7 @@ import {
   aclAllows,
   type Check,
   type CheckResult,
+  checksIn,
   foldCase,
   type Instance,
   isSame,
@@ -18,6 +19,7 @@ import {
 } from "@caucus/kv";
 import type { Catalog } from "../core/catalog.ts";
 import { probingNodeOf } from "../core/grants.ts";
+import { checkTypeOf } from "../core/script-checks.ts";
 import type { Follower } from "./follower.ts";
 import type { OwnChecks } from "./own-checks.ts";
 import type { Pauses } from "./pauses.ts";
@@ -184,7 +186,7 @@ export class RegistryWrites {
     const { checks, claimed, isCutOff, pauses } = this.#parts;
     const found = await this.#find({ id });
     await this.#requireChange(found);
-    const type = found.checks.find((check) => check.id === checkId)?.type;
+    const type = found.checks.filter((check) => check.id === checkId).map(checkTypeOf)[0];
     if (type === undefined) throw notFound(`there is no check ${JSON.stringify(checkId)}`);
     if (type !== "ttl") {
       const message = `only a TTL check takes heartbeats, but ${JSON.stringify(checkId)} is of type ${type}`;
@@ -401,4 +403,19 @@ export function registering(
 export function isRegistered(catalog: Catalog, command: Registering): boolean {
   const before = catalog.instance(command.node, command.registration.id);
   return before !== undefined && isSame(REGISTRATION, before, mergeRegistration(before, command));
+}
+
+/**
+ * To be written before a command that declares checks. One that was not run has the reason as its
+ * output, which would stay if its first result were critical too (V20, V10).
+ */
+export function outputClearings(catalog: Catalog, command: RegistryCommand): RegistryCommand[] {
+  if (command.kind !== "set-check" && command.kind !== "register-instance") return [];
+  const id = command.kind === "set-check" ? command.id : command.registration.id;
+  const found = id === "" ? catalog.node(command.node) : catalog.instance(command.node, id);
+  if (found === undefined) return [];
+  const run = checksIn(command).filter(({ type }) => type !== "manual");
+  return found.checks
+    .filter((old) => old.type === "manual" && old.output !== "" && run.some(({ id }) => id === old.id))
+    .map((old) => ({ kind: "set-check", ...subjectOf(found), checkId: old.id, check: { ...old, output: "" } }));
 }

@@ -6,7 +6,7 @@ import { type Rumour, Suspicions } from "../core/presence/suspicions.ts";
 import type { ServiceEntry, ServiceView } from "../core/service-view.ts";
 import type { AttachedCheck } from "./attached-checks.ts";
 import { Follower } from "./follower.ts";
-import { OwnChecks } from "./own-checks.ts";
+import { type DeclaredScript, OwnChecks } from "./own-checks.ts";
 import { OwnNode } from "./own-node.ts";
 import { Pauses } from "./pauses.ts";
 import type { ClusterLink, Probe, RegistryUser, Timers, Witness } from "./ports.ts";
@@ -31,6 +31,8 @@ export interface RegistryParts {
   readonly declaredChecks?: () => readonly Check[];
   /** The same for the checks of instances that others register. Default none. */
   readonly attachedChecks?: () => readonly AttachedCheck[];
+  /** Default none. */
+  readonly declaredScript?: DeclaredScript;
   readonly link: ClusterLink;
   /** Undefined on an agent. */
   readonly leadership: Leadership | undefined;
@@ -203,6 +205,7 @@ export class Registry {
 
   /** Registers at once what the settings name now. Rejects if that is refused, but goes on trying. */
   redeclare(): Promise<void> {
+    this.#checks.redeclare();
     return this.#own.mend();
   }
 
