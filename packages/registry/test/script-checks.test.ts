@@ -106,6 +106,18 @@ test("V34: a script starts at most once a second, and never beside its last run"
   assert.ok(first - stuck >= 10 && second - first >= 900, `${starts}`);
 });
 
+test("V34: after a start that has blocked the node, the next waits four times as long", async () => {
+  const starts: number[] = [];
+  const probe = withScripts(NO_OTHER, async () => {
+    starts.push(performance.now());
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+    return { ...PASSING, gone: Promise.resolve() };
+  });
+  await Promise.all([probe(script("a")), probe(script("b"))]);
+  const [first = 0, second = 0] = starts;
+  assert.ok(second - first >= 240, `${starts}`);
+});
+
 test("V34: a check that ends while it waits starts nothing", async () => {
   const probe = withScripts(NO_OTHER, () => assert.fail("it has started"));
   const end = new AbortController();

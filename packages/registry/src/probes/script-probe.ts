@@ -19,6 +19,8 @@ export type RunScript = (
 
 /** Starting a process blocks the node for a moment, so a crowd of scripts starts one by one. */
 const BETWEEN_STARTS_MS = 20;
+/** On a busy machine, the pause is this many times as long as the start took. */
+const PAUSE_FACTOR = 4;
 /** How long a script waits for its last run, which has been killed. */
 const LAST_RUN_WAIT_MS = 5_000;
 
@@ -38,15 +40,16 @@ export function withScripts(other: Probe, run: RunScript): Probe {
     if (args === undefined) return await other(check, signal);
     const overdue = sleep(LAST_RUN_WAIT_MS, true, { ref: false });
     if ((await Promise.race([lastRuns.get(check.id), overdue])) === true) return STILL_RUNNING;
-    await starts.run(
-      signal,
-      () => {},
-      () => sleep(BETWEEN_STARTS_MS),
-    );
-    if (signal.aborted) return STILL_RUNNING;
-    const running = run(args, check.timeoutMs, signal);
-    const pause = sleep(SCRIPT_INTERVAL_MS_MIN, undefined, { ref: false });
-    lastRuns.set(check.id, Promise.all([running.then(({ gone }) => gone), pause]));
-    return await running;
+    let running: Promise<ScriptResult> | undefined;
+    const start = async (): Promise<void> => {
+      const beganMs = performance.now();
+      running = run(args, check.timeoutMs, signal);
+      const pause = sleep(SCRIPT_INTERVAL_MS_MIN, undefined, { ref: false });
+      lastRuns.set(check.id, Promise.all([running.then(({ gone }) => gone), pause]));
+      await sleep(Math.max(BETWEEN_STARTS_MS, PAUSE_FACTOR * (performance.now() - beganMs)));
+    };
+    await starts.run(signal, () => {}, start);
+    // Nothing has started only if the signal is aborted, and then any result will do.
+    return (await running) ?? STILL_RUNNING;
   };
 }
