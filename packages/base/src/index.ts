@@ -43,15 +43,18 @@ export { noteLag, takeLags } from "./loop-lag.ts";
 export {
   Ceiling,
   grantedOf,
-  guarded,
   lastingRequestsMax,
-  noteLargeMessage,
-  onMemoryShort,
   openCallsMax,
-  setMemoryShare,
-  takeLargeMessages,
   wholeResponseBytesMax,
   wholeResponseBytesNow,
+} from "./memory-limits.ts";
+export {
+  allowanceOf,
+  guarded,
+  noteLargeMessage,
+  onMemoryShort,
+  setMemoryShare,
+  takeLargeMessages,
 } from "./memory-pressure.ts";
 export {
   extraCacheBytes,

@@ -1,22 +1,25 @@
-/** H260: how much of its caches and budgets this process may use now (docs/design/overload.md#the-guard). */
-import { FULL_MEMORY_MB, MEMORY, MEMORY_MB_MIN } from "./memory-sizes.ts";
-
-const MIB = 1_024 * 1_024;
+/** H260: what the guard has last seen of this process (docs/design/overload.md#the-guard). */
+import { MEMORY, type MemoryPart } from "./memory-sizes.ts";
 
 let share = 1;
 let freeBytes: number = Number.POSITIVE_INFINITY;
 let hasSeenLarge = false;
-const caches = new Set<() => void>();
+const listeners = new Set<() => void>();
 
 /** The part of a size that may be used now. That is all of it, unless the process is near its limit. */
 export function guarded(bytes: number): number {
   return bytes * share;
 }
 
-/** Until `ended`, calls `shrink` whenever the share falls. */
-export function onMemoryShort(shrink: () => void, ended: AbortSignal): void {
-  caches.add(shrink);
-  ended.addEventListener("abort", () => caches.delete(shrink));
+/** What the process can still take, in bytes. */
+export function freeMemoryBytes(): number {
+  return freeBytes;
+}
+
+/** Calls `shrink` whenever the share falls. Returns the function that ends that. */
+export function onMemoryShort(shrink: () => void): () => void {
+  listeners.add(shrink);
+  return () => void listeners.delete(shrink);
 }
 
 /** Call this when memory is reserved for a large message, which will leave much garbage. */
@@ -31,56 +34,30 @@ export function takeLargeMessages(): boolean {
   return seen;
 }
 
-/** From 0 to 1. `free` is what the process can still take, in bytes. */
+/** From 0 to 1. */
 export function setMemoryShare(next: number, free: number = Number.POSITIVE_INFINITY): void {
   freeBytes = free;
   const hasFallen = next < share;
   share = next;
-  if (hasFallen) for (const shrink of caches) shrink();
+  if (hasFallen) for (const shrink of listeners) shrink();
 }
 
-/** H261: how much of a limit is granted now to what was not open before. */
-export function grantedOf(limit: number): number {
-  if (share > 0) return limit;
-  return Math.ceil(limit / (freeBytes >= MEMORY.sum / 8 ? 4 : 32));
-}
+/** The parts of `MEMORY` that are caches. Each counts the buffers that it keeps alive, and listens to `onMemoryShort`. */
+export type Cache = Extract<
+  MemoryPart,
+  | "logEntries"
+  | "readCache"
+  | "sparseRanges"
+  | "eventIndex"
+  | "eventCache"
+  | "pages"
+  | "cachedAnswers"
+>;
 
-/**
- * H261: a node that is nearly full takes no more of something than it had before, or than it grants now. It takes no
- * fewer, because a client of Consul loses its lock when its next blocking query fails.
- */
-export class Ceiling {
-  /** About the most that were open of late. Many end together, and then come again. */
-  #recent = 0;
+/** Without any cache, the same records would be read again and again, which leaves more garbage than this keeps. */
+const CACHE_SHARE_MIN: number = 1 / 16;
 
-  /** The limit for one more, while so many are `open`. */
-  forNext(open: number, limit: number): number {
-    const granted = grantedOf(limit);
-    if (open < granted) this.#recent = Math.max(open + 1, this.#recent - (share > 0 ? 1 : 0));
-    return Math.min(limit, Math.max(granted, this.#recent));
-  }
-}
-
-/** H261: of a response that can't be streamed. With its records and garbage, it takes up to four times as much. */
-export function wholeResponseBytesMax(): number {
-  if (MEMORY.sum === 0) return Number.POSITIVE_INFINITY;
-  return Math.floor(32 + Math.max(0, MEMORY.sum / 1_000_000 - MEMORY_MB_MIN.member) / 4) * MIB;
-}
-
-/** H261: what fits now of such a response. It is never less than a quarter of the limit. */
-export function wholeResponseBytesNow(): number {
-  const max = wholeResponseBytesMax();
-  return share > 0 ? max : Math.max(max / 4, Math.floor(freeBytes / 4));
-}
-
-/** H261: for a port whose connections carry many calls. Streams leave a third of them to other calls. */
-export function openCallsMax(full: number): number {
-  return Math.min(full, 1.5 * lastingRequestsMax());
-}
-
-/** H261: how many streams and waiting requests may be open. One takes up to 20 kB, with its connection. */
-export function lastingRequestsMax(): number {
-  const sumMb = MEMORY.sum / 1_000_000;
-  if (sumMb === 0 || sumMb >= FULL_MEMORY_MB) return Number.POSITIVE_INFINITY;
-  return 4_096 + 32 * Math.max(0, sumMb - MEMORY_MB_MIN.member);
+/** H268: a cache's part of the one allowance for all, in bytes. */
+export function allowanceOf(cache: Cache): number {
+  return MEMORY[cache] * Math.max(share, CACHE_SHARE_MIN);
 }

@@ -24,21 +24,22 @@ const PARTS = {
   // RocksDB's files are an eighth of this size, and all of them stay open.
   memtables: [32, 64],
   logEntries: [2, 8],
+  readCache: [8, 32],
+  sparseRanges: [4, 16],
   eventIndex: [16, 64],
   eventCache: [8, 32],
   pages: [16, 128],
   cachedAnswers: [2, 16],
   requests: [10, 40],
   answers: [16, 64],
-  // One client may always take 32, for the largest revision.
-  events: [40, 64],
-  // Half of it is for views: 224 for one client.
-  lists: [32, 64],
-  gathered: [8, 64],
+  events: [16, 64],
+  // Views have as much again: 224 for one client.
+  lists: [16, 32],
+  gathered: [32, 128],
   // Only an agent uses it, in place of the parts for storage and Raft: 201 downloads for one client.
   forwarded: [144, 512],
   anonymous: [4, 8],
-  anonymousLists: [16, 16],
+  anonymousLists: [8, 8],
   // It holds what `requests` admits, so that a node's own clients wait there and are not refused here.
   writeQueue: [16, 64],
   uncommitted: [16, 64],

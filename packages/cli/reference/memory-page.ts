@@ -27,6 +27,11 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
     "the Raft log has another 16 MiB. Memtables are smaller on a small disk, and up to 50% larger on a slow disk",
   ],
   logEntries: ["cache of recent Raft log entries", ""],
+  readCache: ["cache of small records that were read", "at most 8,192 records"],
+  sparseRanges: [
+    "cache of the live keys in ranges with many deleted ones",
+    "at most 256 ranges. In others, a scan has to step over each deleted key",
+  ],
   eventIndex: [
     "history index for lagging watches",
     "if it is full, the history is read repeatedly",
@@ -50,10 +55,10 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
     "unauthenticated clients have separate budgets of this size",
   ],
   lists: [
-    "budget for the parts of [large responses](../design/long-answers.md) that are being sent",
-    "a slow download counts as 64 KiB, but [costs more](../design/overload.md#slow-downloads)",
+    "large records of [streamed lists](../design/long-answers.md) that are being sent",
+    "their views have as much again. A slow download counts as 64 KiB, but [costs more](../design/overload.md#slow-downloads)",
   ],
-  gathered: ["buffer for assembling large responses", "if it is full, responses are streamed"],
+  gathered: ["spare memory for long responses", "if it is full, they are streamed in small pages"],
   forwarded: [
     "an agent's budget for the large responses that it passes on",
     "each counts as 640 KiB",
@@ -62,7 +67,10 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
     "unauthenticated clients' budgets for request bodies and for unread responses",
     "per budget",
   ],
-  anonymousLists: ["unauthenticated clients' budget for large responses", ""],
+  anonymousLists: [
+    "unauthenticated clients' large records of streamed lists",
+    "their views have as much again",
+  ],
   writeQueue: ["queued large writes", "per queue; a leader has four queues, and a follower two"],
   uncommitted: ["a leader's uncommitted writes", "`uncommitted_bytes_max` overrides this size"],
   arriving: ["partly received messages from other nodes", ""],

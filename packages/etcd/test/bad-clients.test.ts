@@ -174,7 +174,7 @@ describe("a member whose clients hold memory", () => {
   shareMember();
 
   it("E7: lets large requests wait for memory, and frees that of calls which are given up", async () => {
-    const { requests } = member.server.budgets;
+    const { requests } = member.server.budgets.user;
     const stuck: RawCall[] = [];
     while (requests.waiting === 0) {
       const { bytes } = requests;
@@ -198,7 +198,7 @@ describe("a member whose clients hold memory", () => {
     await fill(member, "k/", 3, 1_000_000);
     const call = raw.open("Range");
     call.send(under("k/"));
-    await eventually("it is held", () => member.server.budgets.of.user.spare.bytes > 2_000_000);
+    await eventually("it is held", () => member.server.budgets.user.spare.bytes > 2_000_000);
     assert.equal((await must(member.connect(), "Range", under("k/"))).count, 3);
     call.stream.close(8);
     await member.isIdle();
@@ -209,7 +209,7 @@ test("E7: the gateway refuses a request that has waited long for memory", {
   timeout: 20_000,
 }, async (t) => {
   await using member = await startMember({ etcd: { patienceMs: 400 } });
-  const others = new Reservation(member.server.budgets.of.user.requests, new Socket());
+  const others = new Reservation(member.server.budgets.user.requests, new Socket());
   t.after(() => others.close());
   for (const bytes of [MIB, 1_024 * MIB]) others.resize(bytes);
   const put = must(member.connect("gateway"), "Put", { key: "a", value: "v".repeat(MIB) });

@@ -24,10 +24,14 @@ after(() => member[Symbol.asyncDispose]());
 
 /** As if other answers had it all, so that a range of more than two pages is streamed. */
 function takeSpareMemory(t: TestContext): void {
-  const { spare } = member.server.budgets.of.user;
-  const { bytesMax } = spare;
-  Object.assign(spare, { bytesMax: 0 });
-  t.after(() => Object.assign(spare, { bytesMax }));
+  const { tryGrow } = Reservation.prototype;
+  t.mock.method(
+    Reservation.prototype,
+    "tryGrow",
+    function (this: Reservation, size: number, part = 1) {
+      return part > 1 / 2 && tryGrow.call(this, size, part);
+    },
+  );
 }
 
 type ReadPage = (options: ListOptions) => Promise<KeyListing>;
@@ -46,11 +50,11 @@ function onPages(
 /** Follows how many values and heads are read, and the most memory that answers hold. */
 function followReads(t: TestContext): { values: number; heads: number; bytes: number } {
   const seen = { values: 0, heads: 0, bytes: 0 };
-  const { answers, lists, spare } = member.server.budgets.of.user;
+  const { responses, records, spare } = member.server.budgets.user;
   onPages(t, async (options, read) => {
     const page = await read(options);
     seen[options.keysOnly ? "heads" : "values"] += page.encoded?.keys ?? 0;
-    seen.bytes = Math.max(seen.bytes, answers.bytes + lists.bytes + spare.bytes);
+    seen.bytes = Math.max(seen.bytes, responses.bytes + records.bytes + spare.bytes);
     return page;
   });
   return seen;
@@ -138,16 +142,15 @@ for (const method of ["Range", "RangeStream"]) {
     });
     assert.deepEqual(new Set(await Promise.all(ends)), new Set(["(0)"]));
     assert.equal(seen.values, 1_500 * 70);
-    // Gathering may use all spare memory, and borrow half of that for pages.
-    const { lists, spare } = member.server.budgets.of.user;
-    assert.ok(seen.bytes <= spare.bytesMax + lists.bytesMax / 2, `${seen.bytes} bytes were held`);
+    const { spare } = member.server.budgets.user;
+    assert.ok(seen.bytes <= (3 / 4) * spare.max, `${seen.bytes} bytes were held`);
     await member.isIdle();
   });
 }
 
 test("H43: downloads that nobody reads hold no slot, and lists of any size pass them", async () => {
   await using raw = await connectRaw(member.port);
-  const { slots, views } = member.server.budgets.of.user;
+  const { slots, views } = member.server.budgets.user;
   for (let at = 0; at < 40; at++) raw.open("RangeStream").send(under("v/"));
   await eventually("all are stalled", () => views.bytes === 40 * 64 * 1_024 && slots.bytes === 0);
   for (const [prefix, limit] of [
@@ -165,12 +168,12 @@ test("H43: downloads that nobody reads hold no slot, and lists of any size pass 
 
 test("H43: while its address has all its views, a list that is small by its bytes passes, and others wait", async (t) => {
   await fill(member, "s/", 1_500, 4);
-  const { views } = member.server.budgets.of.user;
+  const { views } = member.server.budgets.user;
   const taken = new Reservation(
     views,
     Object.assign(new EventEmitter(), { destroyed: false, destroy() {} }),
   );
-  taken.resize(views.bytesMax);
+  taken.resize(views.max);
   t.after(() => taken.close());
   const [client, seen] = [member.connect(), followReads(t)];
   const long = must(client, "Range", under("k/"));

@@ -19,14 +19,20 @@ export interface Report {
 
 const { count, etcd, node } = JSON.parse(process.argv[2] ?? "");
 const member = await launch({ etcd }, node);
-const { answers, events, lists, requests } = member.server.budgets.of.user;
+const { responses, events, records, requests } = member.server.budgets.user;
 let [heldBytesMax, turnMsMax, used] = [0, 0, process.cpuUsage()];
 
 setInterval(() => {
   const { system, user } = process.cpuUsage(used);
   used = process.cpuUsage();
   turnMsMax = Math.max(turnMsMax, (system + user) / 1_000);
-  heldBytesMax = Math.max(heldBytesMax, answers.bytes, lists.bytes, events.bytes, requests.bytes);
+  heldBytesMax = Math.max(
+    heldBytesMax,
+    responses.bytes,
+    records.bytes,
+    events.bytes,
+    requests.bytes,
+  );
 }, 5);
 
 process.on("disconnect", () => process.exit());
@@ -42,13 +48,13 @@ process.on("message", async () => {
       stateLevel === KNOWN_STATE_LEVEL,
     connections: member.etcd.connections.counts().open,
     held: [
-      answers.bytes + lists.bytes,
+      responses.bytes + records.bytes,
       events.bytes,
       requests.bytes,
       metrics.counts().watches.open,
       calls,
     ],
-    cut: answers.ended + events.ended + lists.ended,
+    cut: responses.ended + events.ended + records.ended,
     residentBytesMax: process.resourceUsage().maxRSS * 1_024,
   } satisfies Report);
 });

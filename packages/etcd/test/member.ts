@@ -92,10 +92,10 @@ export async function launch(options: MemberOptions, ofNode: NodeOptions): Promi
       return clients.at(-1) as EtcdClient;
     },
     async isIdle() {
-      const { answers, events, lists, requests, slots, spare, views } = server.budgets.of.user;
+      const { responses, events, records, requests, slots, spare, views } = server.budgets.user;
       await eventually("the member holds nothing for clients", async () => {
-        assert.deepEqual([lists.bytes, views.bytes, slots.bytes, spare.bytes], [0, 0, 0, 0]);
-        const held = [answers.bytes, events.bytes, requests.bytes, metrics.counts().watches.open];
+        assert.deepEqual([records.bytes, views.bytes, slots.bytes, spare.bytes], [0, 0, 0, 0]);
+        const held = [responses.bytes, events.bytes, requests.bytes, metrics.counts().watches.open];
         assert.deepEqual([...held, await metric("caucus_etcd_calls_open")], [0, 0, 0, 0, 0]);
       });
     },

@@ -32,7 +32,7 @@ test("E7: a list beyond the whole budget, which is not read, holds up no smaller
   await store(member, "small", 8_000);
   await using slow = await connectRaw(member.port);
   slow.open("Range").send({ key: "big/", range_end: "big0" });
-  const { spare, views } = member.server.budgets.of.user;
+  const { spare, views } = member.server.budgets.user;
   await eventually("the list is held", () => spare.bytes > 16 * MIB);
   const client = member.connect();
   for (const key of ["small", "big/0"]) {
@@ -63,7 +63,7 @@ test("E7: 400 gets share a slow link, and all are answered", async (t) => {
   const client = connectClient("grpc", (link.address() as AddressInfo).port);
   t.after(() => void [client.close(), link.close()]);
   await Promise.all(times(400, () => must(client, "Range", { key: "k" })));
-  assert.equal(member.server.budgets.answers.ended, 0);
+  assert.equal(member.server.budgets.user.responses.ended, 0);
 });
 
 test("E7: transactions with large answers wait before they are proposed, and all succeed", async () => {
@@ -76,9 +76,9 @@ test("E7: transactions with large answers wait before they are proposed, and all
     call.send({ success: [...put, { request_range: { key: "big" } }] });
     return call;
   });
-  const { answers } = member.server.budgets;
-  await eventually("most of them wait", () => answers.waiting >= 40);
-  assert.ok(answers.bytes <= 33 * MIB && member.node.service.status().revision < 40);
+  const { responses } = member.server.budgets.user;
+  await eventually("most of them wait", () => responses.waiting >= 40);
+  assert.ok(responses.bytes <= 33 * MIB && member.node.service.status().revision < 40);
   assert.deepEqual(
     new Set(await Promise.all(calls.map((call) => call.status()))),
     new Set(["(0)"]),
@@ -134,7 +134,7 @@ test("H104: strangers have few calls and small requests, and users go on", async
   const large = stranger.open("Authenticate");
   large.stream.write(frame(new Uint8Array(0), 2 * MIB));
   assert.match(await large.status(), /^\(8\) .*at most 16384 bytes/);
-  assert.equal(member.server.budgets.requests.bytes, 0);
+  assert.equal(member.server.budgets.user.requests.bytes, 0);
   await must(member.connect("grpc", { tls }), "Put", { key: "k", value: "x".repeat(8_000) });
   await must(member.connect("grpc", { tls: { ca: tls.ca } }), "AuthStatus");
 

@@ -215,12 +215,12 @@ describe("a stream of a range", () => {
 
   it("E11: follows its client's pace at one revision, even if a compaction overtakes it", async () => {
     await using raw = await connectRaw(member.port);
-    const { lists, spare, views } = member.server.budgets.of.user;
+    const { records, spare, views } = member.server.budgets.user;
     const calls = [raw.open("RangeStream"), raw.open("RangeStream"), raw.open("RangeStream")];
     for (const call of calls) call.send(under("v/"));
     await Promise.all(calls.map(({ stream }) => once(stream, "response")));
     assert.equal(views.bytes, 3 * 2 ** 16);
-    assert.ok(lists.bytes + spare.bytes <= 3 * 4 * 2 ** 20);
+    assert.ok(records.bytes + spare.bytes <= 3 * 4 * 2 ** 20);
     const revision = await putAll(member, ["v/000006", "v/new"]);
     const kvs: KeyValue[] = [];
     for await (const { range_response } of calls[0]?.answers() ?? [])

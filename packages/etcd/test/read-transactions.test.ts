@@ -77,7 +77,7 @@ test("E42: the limit of keys of a sorted range is measured on what it answers", 
 test("H29: a transaction that finds no memory holds none, and is then read at one later revision", async () => {
   await using member = await startMember();
   await fill(member, "k/", 1_000, 3_000);
-  const { answers } = member.server.budgets.of.user;
+  const budget = member.server.budgets.user.responses;
   await using raw = await connectRaw(member.port);
   // Nobody reads these answers.
   const unread = Array.from({ length: 40 }, () => raw.open("Txn"));
@@ -87,13 +87,13 @@ test("H29: a transaction that finds no memory holds none, and is then read at on
     call.send(txnOf(under("k/")));
     call.stream.pause().end();
   }
-  await eventually("each is answered or waits", () => answered + answers.waiting === unread.length);
-  const { waiting } = answers;
+  await eventually("each is answered or waits", () => answered + budget.waiting === unread.length);
+  const { waiting } = budget;
   assert.ok(waiting > 0);
   const range = { ...under("k/"), limit: 500 };
   const late = must(member.connect(), "Txn", txnOf(range, { ...range, sort_target: "MOD" }));
-  await eventually("another one waits", () => answers.waiting > waiting);
-  assert.ok(answers.bytes <= answers.bytesMax, `${answers.bytes} bytes`);
+  await eventually("another one waits", () => budget.waiting > waiting);
+  assert.ok(budget.bytes <= budget.max, `${budget.bytes} bytes`);
   const revision = await putAll(member, numbered("k/", 1_000));
   for (const call of unread) call.stream.close();
   const { header, responses = [] } = await late;

@@ -284,9 +284,9 @@ describe("a member with large events", () => {
       call.send({ create_request: { ...under("s/"), start_revision } });
     await putAll(member, numbered("s/", 3), 500_000);
     for (const key of numbered("s/", 8, 3)) await putAll(member, [key], 500_000);
-    const { events } = member.server.budgets;
-    await eventually("both wait", () => events.bytes > 2 * 1_500_000);
-    assert.ok(events.bytes < 2 * 1_600_000);
+    const { events } = member.server.budgets.user;
+    // More is reserved only while a revision is being joined.
+    await eventually("both wait", () => events.bytes > 3_000_000 && events.bytes < 3_200_000);
     slow.send(PROGRESS);
     gone.stream.close(8);
     const keys: string[] = [];

@@ -51,7 +51,6 @@ class User {
       const message = [LARGE.subarray(0, [0, 3, 3, 40, 5_000, LARGE.length][this.below(6)])];
       this.pending.add(message);
       stream.send(message, {
-        moved: (bytes) => this.events.push(bytes),
         taken: (isSent) => {
           assert.ok(this.pending.delete(message), "a message is taken once");
           this.events.push(isSent);

@@ -33,11 +33,11 @@ test("F6: a standing call outlives 5,000 calls that its client cancels", () => {
   assert.deepEqual([pair.server.streamCount, pair.server.isDraining], [0, false]);
 });
 
-test("F9: a window that opens by single bytes gets single bytes, and is no progress", () => {
+test("F9: a window that opens by single bytes gets single bytes", () => {
   const kept: CallStream[] = [];
   const server = greeted({ accept: keeping(kept) });
   feed(server, setting(4, 0), request(1, "/keep"));
-  kept[0]?.send([patterned(1e6)], { moved: () => assert.fail("progress") });
+  kept[0]?.send([patterned(1e6)]);
   const sizes = (...frames: Buffer[]) =>
     feed(server, ...frames).flatMap(({ payload, type }) =>
       type === H2.DATA ? payload.length : [],

@@ -6,7 +6,7 @@ import {
   isEventStream,
   type MemberAnswer,
 } from "@caucus/agent";
-import { FORWARDED_BYTES, type RequestContext } from "@caucus/server";
+import type { RequestContext } from "@caucus/server";
 
 /** As at a member, a response of up to this size never waits behind slow downloads. */
 const SHORT_BYTES: number = 64 * 1_024;
@@ -22,17 +22,17 @@ export async function forwardWithinBudget(
 ): Promise<MemberAnswer | undefined> {
   let answer = await forwarder.forward(request);
   if (!isDownload(answer)) return answer;
-  const reservation = context.reservation("forwarded");
-  if (request.isRead && !request.hasBody && !reservation.tryHold(FORWARDED_BYTES)) {
+  const reservation = context.reservation("downloads");
+  if (request.isRead && !request.hasBody && !reservation.tryHold(1)) {
     const body = await wholeIfShort(answer.body);
     if (body !== undefined) return { ...answer, body };
-    await reservation.hold(FORWARDED_BYTES, context.memoryWaitMs());
+    await reservation.hold(1, context.memoryWaitMs());
     answer = await forwarder.repeat(request);
     if (!isDownload(answer)) return answer;
   }
   // Only a response that waits for its client is unread. Otherwise, it waits for the member.
   const { body } = answer;
-  const count = (): void => reservation.resize(FORWARDED_BYTES, body.isPaused());
+  const count = (): void => reservation.resize(1, body.isPaused());
   body.on("pause", count).on("resume", count);
   count();
   return answer;

@@ -4,7 +4,7 @@ import type { FastifyInstance } from "fastify";
 
 /** Gives the requests of a bare Fastify their contexts, with one budget for every use. */
 export function addContexts(app: FastifyInstance, budget: MemoryBudget): void {
-  const server = { budgets: { of: { user: { requests: budget, answers: budget } } } } as never;
+  const server = { budgets: { user: { requests: budget, responses: budget } } } as never;
   const entrance = { server, rateLimit: undefined, uncountedBytes: SMALL_RESPONSE_BYTES };
   app.decorateRequest("context");
   app.addHook("onRoute", (route) => {

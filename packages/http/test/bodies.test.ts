@@ -167,8 +167,8 @@ test("H31: a large request that is pipelined, by a client that leaves before its
 test("H31: a client that has gone before its turn came takes no room", async () => {
   const room = new MemoryBudget({
     of: "large requests",
-    bytesMax: LIMIT,
-    clientBytesMax: LIMIT,
+    max: LIMIT,
+    clientMax: LIMIT,
     logger: silentLogger,
     nowMs: () => 0,
   });

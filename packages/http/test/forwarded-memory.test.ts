@@ -6,12 +6,12 @@ import { test } from "node:test";
 import { RELAY_PATH } from "@caucus/agent";
 import { memorySizes, setMemory } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { FORWARDED_BYTES } from "@caucus/server";
+import { DOWNLOAD_BYTES } from "@caucus/server";
 import { agentBefore, startPretender } from "./agent.ts";
 
 test("H84: an agent passes on as many downloads as its memory allows, and further reads wait with nothing", async (t) => {
   // One address may have seven eighths.
-  setMemory({ ...memorySizes(), forwarded: 3 * FORWARDED_BYTES });
+  setMemory({ ...memorySizes(), forwarded: 3 * DOWNLOAD_BYTES });
   t.after(() => setMemory(memorySizes()));
   const long = Buffer.alloc(16_000_000);
   let lastUrl: string | undefined;
@@ -36,7 +36,7 @@ test("H84: an agent passes on as many downloads as its memory allows, and furthe
   assert.equal(await (await fetch(`${url}/api/kv?prefix=short`)).text(), "ab");
   const impatient = await fetch(`${url}/api/kv?timeout_ms=50`);
   assert.equal(impatient.status, 503);
-  assert.match(await impatient.text(), /responses that this agent passes on can use at most/);
+  assert.match(await impatient.text(), /at most 2 responses that this agent passes on per client/);
 
   first.destroy();
   const bodies = [second, await third].map(async (response) => (await buffer(response)).length);

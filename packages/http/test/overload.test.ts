@@ -161,8 +161,8 @@ test("H29: a large answer that nobody takes lets others wait until their deadlin
   const time = { nowMs: 0 };
   const room = new MemoryBudget({
     of: "answers",
-    bytesMax: LARGE_BYTES,
-    clientBytesMax: LARGE_BYTES,
+    max: LARGE_BYTES,
+    clientMax: LARGE_BYTES,
     idleMsMax: 2_000,
     logger: silentLogger,
     nowMs: () => time.nowMs,
@@ -201,8 +201,8 @@ test("H29: a large answer that nobody takes lets others wait until their deadlin
 test("H29: an answer for which there is no room is made again later, unless the request may have written", async (t) => {
   const room = new MemoryBudget({
     of: "answers",
-    bytesMax: 1,
-    clientBytesMax: 1,
+    max: 1,
+    clientMax: 1,
     logger: silentLogger,
     nowMs: () => 0,
   });

@@ -363,3 +363,18 @@ test("H70: a write within a session is executed once, and never without its sess
   assert.equal((await send(`session=${session}&sequence=3`)).json()["code"], "session_expired");
   assert.equal(summary(await api.post("/api/txn", run(get("a")))), "3 yes; get 1 a=1@2/2v1");
 });
+
+test("H29: an answer with large values is encoded in slices, and says what a small one would", async () => {
+  const api = await createApi();
+  // Each slice of the first one ends within a surrogate pair.
+  const values = [`"${"😀".repeat(40_000)}`, "\u0001".repeat(100_000), "small", ""];
+  const puts = values.map((value, at) => put(`k${at}`, value));
+  const reply = await api.post("/api/txn", run(...puts, range("k", "l"), get("k0")));
+  const [all, first] = (reply.json()["results"] as ResultFields[]).slice(-2);
+  const numbers = { create_revision: 2, mod_revision: 2, version: 1, lease: "0" };
+  const expected = values.map((value, at) => {
+    return { key: `k${at}`, key_encoding: "utf-8", value, encoding: "utf-8", ...numbers };
+  });
+  assert.deepEqual([all?.records, first?.records], [expected, expected.slice(0, 1)]);
+  assert.equal(reply.headers["content-length"], undefined);
+});

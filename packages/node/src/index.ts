@@ -221,6 +221,7 @@ export { OneAtATime } from "./runtime/one-at-a-time.ts";
 export {
   CHOSEN_BYTES_MAX,
   emptyPage,
+  growthOf,
   type PageEncoding,
   type PageFormat,
   type RangeForm,
@@ -232,3 +233,4 @@ export {
 } from "./runtime/page-format.ts";
 export { Readers, runInPlace } from "./runtime/readers.ts";
 export { WatchHub } from "./watch/watch-hub.ts";
+export { ENTRY_BYTES } from "./requests/result-size.ts";

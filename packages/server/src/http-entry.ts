@@ -58,6 +58,7 @@ export {
   repeaterOf,
   SMALL_RESPONSE_BYTES,
   sendLong,
+  sendPieces,
 } from "./http/response-limits.ts";
 export {
   BEARER_PROTOCOL,

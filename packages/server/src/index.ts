@@ -36,7 +36,7 @@ export type { ProbeLane } from "./limits/probe-lane.ts";
 export type { RateLimit } from "./limits/rate-limiter.ts";
 export { sniff } from "./limits/sniff.ts";
 export type { LockRequest } from "./locks/lock-waiter.ts";
-export { FORWARDED_BYTES } from "./memory/budgets.ts";
+export { DOWNLOAD_BYTES } from "./memory/budgets.ts";
 export { MemoryBudget } from "./memory/memory-budget.ts";
 export { type Channel, ReadProgress } from "./memory/read-progress.ts";
 export { Reservation } from "./memory/reservation.ts";

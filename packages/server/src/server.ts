@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { Socket } from "node:net";
-import { assert, MEMORY } from "@caucus/base";
+import { assert, onMemoryShort } from "@caucus/base";
 import {
   type Caller,
   type NodeApi,
@@ -68,7 +68,9 @@ export class Server {
     this.anybody = security === undefined ? uncheckedCaller(service) : undefined;
     this.hostNames = new HostNames(options.hosts ?? []);
     this.budgets = createBudgets(bodyLimitBytes ?? REQUEST_BYTES_MAX, logger);
-    this.longResponses = new LongResponses(MEMORY.cachedAnswers, slices);
+    this.longResponses = new LongResponses(slices);
+    const forget = onMemoryShort(() => this.longResponses.shrink());
+    this.#stopping.signal.addEventListener("abort", forget);
     this.lane = new ProbeLane(slices);
     this.auditor = audit && new Auditor(audit);
     this.refusals = new AccessRefusals(this.auditor);
@@ -127,7 +129,7 @@ export class Server {
    */
   watch(caller: Caller, request: WatchRequest, socket: Socket, outlet: WatchOutlet): WatchStream {
     const { channel = socket, context } = outlet;
-    const { events } = this.budgets.of[standingOf(caller)];
+    const { events } = this.budgets[standingOf(caller)];
     const large = this.#large.get(channel) ?? new LargeMessages(socket, events);
     this.#large.set(channel, large);
     const stream = new WatchStream(caller.keyValues, request, large, outlet);

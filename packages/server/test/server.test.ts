@@ -93,10 +93,10 @@ test("H51: a watch waits for a slow client within the budget, and ends with its 
     await caller.keyValues.write({ kind: "put", key: bytes("app/a"), value: new Uint8Array(size) });
   }
   await eventually("the large event is sent", () => sent.length > 0);
-  assert.deepEqual([sent.length, server.budgets.events.bytes], [1, 100_000]);
+  assert.deepEqual([sent.length, server.budgets.user.events.bytes], [1, 100_000]);
   sent[0]?.taken?.();
   await eventually("the small one follows", () => sent[1]?.size === 7);
-  assert.equal(server.budgets.events.bytes, 0);
+  assert.equal(server.budgets.user.events.bytes, 0);
   revoke();
   await eventually("the watch ends", () => ends.length > 0);
   assert.deepEqual(ends, ["permission_revoked"]);

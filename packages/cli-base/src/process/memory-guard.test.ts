@@ -20,7 +20,7 @@ test("H260: a full cache of RocksDB leaves a large member its whole share", () =
 
 test("H260: caches shrink only near the limit, and until the guard ends", needs("/proc"), (t) => {
   let shrunk = 0;
-  onMemoryShort(() => shrunk++, t.signal);
+  t.after(onMemoryShort(() => shrunk++));
   const under = (limitMb: number): number[] => {
     const ending = new AbortController();
     guardMemory(limitMb * MB, ending.signal);

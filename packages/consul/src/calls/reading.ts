@@ -37,7 +37,7 @@ export async function sendPages(
   async function* pieces(memory: ResponseMemory): AsyncGenerator<Uint8Array> {
     let before = "[";
     for (const source = pages(); ; ) {
-      const { done, value } = await memory.readPage(PAGE_BYTES, () => source.next());
+      const { done, value } = await memory.readPage(PAGE_BYTES, 1, () => source.next());
       if (done === true) break;
       if (value.length === 0) continue;
       yield Buffer.from(before + query.json(value).slice(1, -1));

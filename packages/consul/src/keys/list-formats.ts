@@ -29,6 +29,7 @@ const PLAIN = { json: JSON.stringify };
 export const CONSUL_ENTRIES: RowFormat = {
   module: import.meta.url,
   name: "CONSUL_ENTRIES",
+  growth: 2,
   run: (entries) => textRows(entries.map((entry) => itemsOf(arrayOf(PLAIN, [entry])))),
 };
 
@@ -36,6 +37,7 @@ export const CONSUL_ENTRIES: RowFormat = {
 export const CONSUL_RESULTS: RowFormat = {
   module: import.meta.url,
   name: "CONSUL_RESULTS",
+  growth: 2,
   run: (entries) =>
     textRows(entries.map((entry) => `,${jsonOf(PLAIN, { KV: entryOf(entry) }, [entry])}`)),
 };

@@ -166,9 +166,9 @@ class EtcdCall implements Applicant {
         this.#isWrite ? first : (context.hold(sizeOf(first ?? []))?.then(run) ?? first),
       );
       if (answer !== undefined) {
-        const reservation = context.sending(sizeOf(answer));
+        context.sending(sizeOf(answer));
         context.sentBytes += sizeOf(answer);
-        exchange.answer(output, answer, reservation && ((taken) => reservation.giveBack(taken)));
+        exchange.answer(output, answer);
       }
       this.#end(undefined, undefined);
     } catch (thrown) {

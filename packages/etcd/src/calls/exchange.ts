@@ -10,6 +10,8 @@ export type Encoded = readonly Uint8Array[];
 
 /** One call, whether it has come over gRPC or through the JSON gateway. */
 export interface Exchange extends Pick<Transport, "socket" | "timeoutMs"> {
+  /** About how many bytes it sends for each byte of a message, rounded up. */
+  readonly growth: number;
   readonly transport: "grpc" | "gateway";
   readonly bearer: string | undefined;
   /** Whether the client wants an error from a node that has no leader. */
@@ -32,8 +34,8 @@ export interface Exchange extends Pick<Transport, "socket" | "timeoutMs"> {
   ): Promise<MessageShape<Schema> | undefined>;
   /** `taken` is called when the connection has taken the message or has closed, but not at once. */
   send(schema: DescMessage, message: Encoded, taken?: () => void): void;
-  /** Sends the only answer and ends. `taken` is told of each part of its bytes that has left. */
-  answer(schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void;
+  /** Sends the only answer and ends. */
+  answer(schema: DescMessage, message: Encoded): void;
   /**
    * Sends the only answer, which has so many `bytes`, as fast as the client reads. Its pieces must be
    * whole fields. If the call ends before the last one, the client sees it break off.

@@ -28,6 +28,7 @@ const CUT_LINGER_MS = 250;
 
 export class GatewayExchange implements Exchange {
   readonly transport = "gateway";
+  readonly growth = 2;
   readonly socket: Socket;
   readonly bearer: string | undefined;
   readonly wantsLeader: boolean;
@@ -105,7 +106,7 @@ export class GatewayExchange implements Exchange {
     return message;
   }
 
-  /** Clients in Python parse each chunk, so a message is exactly one write. */
+  /** Clients in Python parse each chunk, so a message is exactly one chunk. */
   send(schema: DescMessage, message: Encoded, taken?: () => void): void {
     if (!this.#isOpen) {
       if (taken !== undefined) setImmediate(taken);
@@ -119,12 +120,22 @@ export class GatewayExchange implements Exchange {
     this.#inOrder(isSmall, () => {
       const { value: piece } = isSmall ? {} : pieces.next();
       if (piece !== undefined) text.push(piece);
-      else this.#response.write(Buffer.concat([...text, ...pieces, RESULT_END]), taken);
+      else if (isSmall)
+        this.#response.write(Buffer.concat([...text, ...pieces, RESULT_END]), taken);
+      else this.#writeAsOne(text, taken);
       return piece === undefined;
     });
   }
 
-  answer(schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void {
+  /** Node makes one chunk of corked writes, so the text that watches share needs no copy. */
+  #writeAsOne(text: readonly Buffer[], taken: (() => void) | undefined): void {
+    this.#response.cork();
+    for (const piece of text) this.#response.write(piece);
+    this.#response.write(RESULT_END, taken);
+    this.#response.uncork();
+  }
+
+  answer(schema: DescMessage, message: Encoded): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     this.#reader.close();
@@ -134,7 +145,6 @@ export class GatewayExchange implements Exchange {
       void this.#write(
         schema,
         message.flatMap((piece) => [...wholeFields(piece)]),
-        taken,
       ).then(() => this.#response.end());
   }
 
@@ -146,7 +156,6 @@ export class GatewayExchange implements Exchange {
   async #write(
     schema: DescMessage,
     parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-    taken?: (bytes: number) => void,
   ): Promise<void> {
     const [response, json] = [this.#response, new JsonWriter(schema)];
     let goOn = (): void => {};
@@ -160,7 +169,6 @@ export class GatewayExchange implements Exchange {
         goOn = resolve;
         response.write(Buffer.from(text), () => resolve());
       });
-      taken?.(fields.length);
     }
     this.#isWithinAnswer = false;
     if (!response.destroyed) response.write(Buffer.from(json.end()));

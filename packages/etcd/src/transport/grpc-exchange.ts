@@ -31,6 +31,7 @@ export interface GrpcClient {
 
 export class GrpcExchange implements Exchange, StreamEvents {
   readonly transport = "grpc";
+  readonly growth = 1;
   readonly socket: Socket;
   readonly bearer: string | undefined;
   readonly wantsLeader: boolean;
@@ -98,8 +99,8 @@ export class GrpcExchange implements Exchange, StreamEvents {
     this.#stream.send(message, taken && { taken });
   }
 
-  answer(_schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void {
-    this.#stream.send(message, taken && { moved: taken });
+  answer(_schema: DescMessage, message: Encoded): void {
+    this.#stream.send(message);
     this.#stream.finish();
     this.#reader.close();
   }

@@ -1,20 +1,14 @@
-import { FIRST_WINDOW_BYTES, type FrameWriter, putU32 } from "../wire/frames.ts";
+import { type FrameWriter, putU32 } from "../wire/frames.ts";
 import { PREFIX_BYTES } from "./message-reader.ts";
-
-/** Progress is told in steps of this size, so that a window which opens by bytes does not look like it. */
-const PROGRESS_BYTES: number = FIRST_WINDOW_BYTES;
 
 export interface SendHooks {
   /** Called once, and never within `send`: with true when the socket has the whole message. */
   readonly taken?: ((isSent: boolean) => void) | undefined;
-  /** Called with the number of bytes whenever the socket has taken a good part, or the rest. */
-  readonly moved?: ((bytes: number) => void) | undefined;
 }
 
 interface Queued {
   readonly hooks: SendHooks;
-  /** Positions in all the data of the stream: how far `moved` was told, and the end of the message. */
-  told: number;
+  /** The position in all the data of the stream at which the message ends. */
   readonly end: number;
 }
 
@@ -53,9 +47,8 @@ export class SendQueue {
     }
     putU32(prefix, 1, length);
     if (isPart) this.missingBytes -= length;
-    const told = this.#queued + (isPlain || isPart ? 0 : PREFIX_BYTES);
-    this.#queued = told + length;
-    if (hooks !== undefined) this.#hooked.push({ hooks, told, end: this.#queued });
+    this.#queued += length + (isPlain || isPart ? 0 : PREFIX_BYTES);
+    if (hooks !== undefined) this.#hooked.push({ hooks, end: this.#queued });
   }
 
   /** Moves `length` bytes into the writer. The hooks that this makes due are added to `due`. */
@@ -73,14 +66,9 @@ export class SendQueue {
     }
     this.#sent += length;
     let whole = 0;
-    for (const first of this.#hooked) {
-      const { moved, taken } = first.hooks;
-      const isWhole = this.#sent >= first.end;
-      const bytes = Math.min(this.#sent, first.end) - first.told;
-      if (!isWhole && bytes < PROGRESS_BYTES) break;
-      first.told += bytes;
-      if (moved !== undefined) due.push(() => moved(bytes));
-      if (!isWhole) break;
+    for (const { end, hooks } of this.#hooked) {
+      const { taken } = hooks;
+      if (this.#sent < end) break;
       whole++;
       if (taken !== undefined) due.push(() => taken(true));
     }

@@ -41,7 +41,11 @@ export function memberPartsOf(
     () => node.lifecycle.active,
     node.storage.meter?.diskBytes,
   );
-  onMemoryShort(() => pages.shrink(), node.signal);
+  const shrink = (): void => {
+    pages.shrink();
+    watches.shrink();
+  };
+  node.signal.addEventListener("abort", onMemoryShort(shrink));
   const renewals = new Renewals({ ...node, administration, commitsEarly, require: active });
   return {
     ...node,

@@ -2,7 +2,7 @@
  * N360: keeps the ranges that are read in memory, in the bytes that were asked for, and their counts. No write does
  * anything for it: a read first follows the events since the last one (docs/design/pages.md).
  */
-import { END_TEXT, guarded, latin1, MEMORY, partitionPoint } from "@caucus/base";
+import { allowanceOf, END_TEXT, latin1, MEMORY, partitionPoint } from "@caucus/base";
 import {
   type CountedRange,
   type CountQuery,
@@ -369,5 +369,5 @@ export class KeyPages {
 }
 
 function budgetBytes(): number {
-  return THRESHOLDS.page.budgetBytes ?? guarded(MEMORY.pages);
+  return THRESHOLDS.page.budgetBytes ?? allowanceOf("pages");
 }

@@ -86,7 +86,6 @@ export async function read<Result>(
     if (bytes <= reservedBytes) return;
     // It reserves ahead, so that a query which grows is not ended at each step.
     reservedBytes = bytes > COMMAND_BYTES_MAX ? 2 * bytes : Math.min(4 * bytes, COMMAND_BYTES_MAX);
-    context.giveBack?.();
     const held = context.hold?.(reservedBytes);
     if (held !== undefined) throw new Shortage(held);
   };

@@ -33,7 +33,7 @@ import { commandError } from "../api/refusals.ts";
 import { type PageContext, readPage } from "../readers/list-pages.ts";
 import { SMALL_PAGE_BYTES } from "../readers/stored-page.ts";
 import { LIST_LIMIT_MAX } from "../replica/state-reads.ts";
-import { CHOSEN_BYTES_MAX, type FormOf, type RangeForm, type RowChoice, type RowFormat, type RowPage, type RowResult } from "../runtime/page-format.ts";
+import { CHOSEN_BYTES_MAX, type FormOf, growthOf, type RangeForm, type RowChoice, type RowFormat, type RowPage, type RowResult } from "../runtime/page-format.ts";
 import { readResult } from "./commands.ts";
 import type { LongReads } from "./long-reads.ts";
 import type { QueryScope } from "./read-path.ts";
@@ -201,7 +201,8 @@ class RangeReads {
         while (next !== undefined && count < keysMax) {
           const range: KeyRange = { from: next, to };
           // A page is read before its memory is reserved, so it is large only after much has been.
-          const bytesMax = Math.max(SMALL_PAGE_BYTES, this.#heldBytes + (choice?.heldBytes ?? 0));
+          const heldBytes = this.#heldBytes + (choice?.heldBytes ?? 0);
+          const bytesMax = Math.max(SMALL_PAGE_BYTES, Math.floor(heldBytes / growthOf(encoding)));
           const options = { bytesMax, encoding, keysOnly, revision };
           const keys = Math.min(keysMax - count, LIST_LIMIT_MAX);
           const read = this.#step(() => readPage(parts, range, keys, options, scope));

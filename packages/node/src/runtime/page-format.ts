@@ -18,6 +18,8 @@ export interface PageFormat<Argument, Result> extends Loadable {
 /** A format in which the bytes of a record depend on nothing else, so a member can keep them. Its name is unique. */
 export interface RowFormat extends Loadable {
   readonly run: (entries: readonly KeyEntry[]) => EncodedRows;
+  /** The most bytes that it makes of one byte of a value, rounded up. Default 1. */
+  readonly growth?: number;
 }
 
 export interface EncodedRows {
@@ -82,6 +84,11 @@ export type PageEncoding<Page = unknown> =
 
 export function isRowFormat(encoding: PageEncoding | undefined): encoding is RowFormat {
   return encoding !== undefined && !("format" in encoding);
+}
+
+/** H29: a page needs so many times its stored bytes, until it is encoded and its size is known. */
+export function growthOf(encoding: PageEncoding | undefined): number {
+  return (isRowFormat(encoding) && encoding.growth) || 1;
 }
 
 export function emptyPage<Page>(given: PageEncoding<Page>): Page {

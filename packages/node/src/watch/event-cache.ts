@@ -2,7 +2,7 @@
  * N370: what watches have read of the history, for others that want it too. The history never
  * changes, so nothing here gets out of date, except that a compaction removes previous records.
  */
-import { guarded, MEMORY } from "@caucus/base";
+import { allowanceOf } from "@caucus/base";
 import {
   type EventPlace,
   type EventRecords,
@@ -69,6 +69,12 @@ export class EventCache {
     this.#old = this.#young;
     this.#young = new Map();
     this.#youngBytes = 0;
+  }
+
+  /** Call this when the allowance has fallen. */
+  shrink(): void {
+    this.#old = new Map();
+    if (this.#youngBytes > generationBytes()) [this.#young, this.#youngBytes] = [new Map(), 0];
   }
 
   batch(name: string): Batch | undefined {
@@ -203,7 +209,7 @@ export class EventCache {
 }
 
 function generationBytes(): number {
-  return (THRESHOLDS.watch.cacheBytes ?? guarded(MEMORY.eventCache)) / 2;
+  return (THRESHOLDS.watch.cacheBytes ?? allowanceOf("eventCache")) / 2;
 }
 
 function keyOf({ part, revision }: EventPlace): string | number {

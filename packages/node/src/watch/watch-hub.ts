@@ -106,6 +106,12 @@ export class WatchHub {
     });
   }
 
+  /** Call this when the allowance of the caches has fallen. */
+  shrink(): void {
+    this.#reader.cache.shrink();
+    this.#index?.shrink();
+  }
+
   counts(): WatchCounts {
     let upToDate = this.#woken.size + this.#paced.size;
     for (const { size } of this.#idle.values()) upToDate += size;

@@ -13,7 +13,7 @@ import type { Call } from "../limits/call.ts";
 import { drainOf } from "../limits/certificate-drain.ts";
 import { addressCaller, clientNetwork } from "../limits/client-network.ts";
 import type { RateLimit } from "../limits/rate-limiter.ts";
-import type { Budgets, BudgetUse } from "../memory/budgets.ts";
+import type { Budgets, Resources } from "../memory/budgets.ts";
 import type { Channel } from "../memory/read-progress.ts";
 import { Reservation } from "../memory/reservation.ts";
 import { isAgentsOwn, type Route } from "./route.ts";
@@ -65,6 +65,9 @@ export interface Transport {
   /** Whether its client goes on sending messages, as on a WebSocket. */
   readonly carriesMessages?: boolean;
 }
+
+/** A response that is this much larger than was reserved for it does not wait again. It is counted when it is sent. */
+const ESTIMATE_SLACK = 1.5;
 
 /** The name of each connection as a caller, so that no request has to build and hash it. */
 const addressCallers = new WeakMap<Socket, string>();
@@ -225,9 +228,13 @@ export class RequestContext implements NodeRequest {
   }
 
   /** A new reservation in a budget of its caller. It is closed with the request. */
-  reservation(use: BudgetUse): Reservation {
-    const budget = this.entrance.server.budgets.of[this.standing][use];
-    const reservation = new Reservation(budget, this.transport.channel ?? this.connection);
+  reservation(use: keyof Resources): Reservation {
+    const { budgets } = this.entrance.server;
+    const reservation = new Reservation(
+      budgets[isAgentsOwn(this.route) && this.standing === "user" ? "agent" : this.standing][use],
+      this.transport.channel ?? this.connection,
+      this.standing === "guest" && use !== "events" ? budgets.user[use] : undefined,
+    );
     this.onClose(() => reservation.close());
     return reservation;
   }
@@ -246,24 +253,29 @@ export class RequestContext implements NodeRequest {
     return this.#body;
   }
 
-  /** H29: reserves memory for a response of this size. Returns a promise only if it has to wait. */
+  /**
+   * H29: reserves memory for a response of this size, in place of what it had. Returns a promise only if it has to
+   * wait, and the caller must then drop what it has built.
+   */
   hold(bytes: number): Promise<void> | undefined {
-    return this.#responseOf(bytes)?.hold(bytes, this.memoryWaitMs());
+    const response = this.#responseOf(bytes);
+    if (response === undefined || bytes <= ESTIMATE_SLACK * response.size) return undefined;
+    response.giveBack();
+    return response.hold(bytes, this.memoryWaitMs());
   }
 
   giveBack(): void {
     this.#response?.giveBack();
   }
 
-  /** Counts a response that is sent now, whatever was reserved. Give back each part that the client takes. */
-  sending(bytes: number): Reservation | undefined {
+  /** Counts a response that is sent now, whatever was reserved. All of it is held until the request ends. */
+  sending(bytes: number): void {
     (this.#responseOf(bytes) ?? this.#response)?.send(bytes);
-    return this.#response;
   }
 
   #responseOf(bytes: number): Reservation | undefined {
     if (bytes <= this.entrance.uncountedBytes) return undefined;
-    this.#response ??= this.reservation(isAgentsOwn(this.route) ? "feeds" : "answers");
+    this.#response ??= this.reservation("responses");
     return this.#response;
   }
 }

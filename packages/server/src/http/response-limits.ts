@@ -2,7 +2,6 @@
 
 import { Readable } from "node:stream";
 import type { FastifyInstance } from "fastify";
-import type { Reservation } from "../memory/reservation.ts";
 import type { LongResponse } from "../responses/long-responses.ts";
 import { bytesIn } from "../responses/response-memory.ts";
 import { hasBody } from "./bodies/body-limits.ts";
@@ -26,8 +25,8 @@ export function isRead({ context, method }: RouteRequest): boolean {
 }
 
 /**
- * H29: a response stays in memory until its client has read it. So a large one reserves memory, and
- * frees it piece by piece as the client reads. A hook that does not call `done` drops the response.
+ * H29: a response stays in memory until its client has read it. So a large one reserves memory.
+ * A hook that does not call `done` drops the response.
  */
 export function limitResponses(app: FastifyInstance): void {
   app.decorateRequest("repeat");
@@ -49,11 +48,11 @@ export function limitResponses(app: FastifyInstance): void {
     const isText = typeof payload === "string";
     const isWhole = (isText || Buffer.isBuffer(payload)) && request.method !== "HEAD";
     if (!isWhole || payload.length <= SMALL_RESPONSE_BYTES) return done();
-    if (!maySend(reply, payload.length)) return;
-    const bytes = isText ? Buffer.from(payload) : payload;
-    const reservation = request.context.sending(bytes.length);
-    reply.header("content-length", bytes.length);
-    done(null, Readable.from(piecesOf(bytes, reservation), AS_TAKEN));
+    const bytes = Buffer.byteLength(payload);
+    if (!maySend(reply, bytes)) return;
+    request.context.sending(bytes);
+    reply.header("content-length", bytes);
+    done(null, Readable.from(partsOf([isText ? Buffer.from(payload) : payload]), AS_TAKEN));
   });
 }
 
@@ -80,6 +79,17 @@ export function maySend(reply: RouteReply, bytes: number): boolean {
   return held === undefined;
 }
 
+/** For a response that holds so many bytes. A large one is encoded only as its client takes it. */
+export function sendPieces(
+  reply: RouteReply,
+  pieces: Iterable<Uint8Array>,
+  heldBytes: number,
+): RouteReply {
+  if (heldBytes <= SMALL_RESPONSE_BYTES) return reply.send(Buffer.concat([...pieces]));
+  reply.request.context.sending(heldBytes);
+  return reply.send(Readable.from(partsOf(pieces), AS_TAKEN));
+}
+
 /** It goes on for as long as its client likes. If a part can't be read, it breaks off. */
 export function sendLong(reply: RouteReply, response: LongResponse): RouteReply {
   const { context } = reply.request;
@@ -104,10 +114,18 @@ function textLength(value: unknown): number {
   return length;
 }
 
-/** Gives each piece back when the next one is requested. */
-function* piecesOf(bytes: Buffer, reservation: Reservation | undefined): Generator<Buffer> {
-  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
-    yield bytes.subarray(at, at + PIECE_BYTES);
-    reservation?.giveBack(PIECE_BYTES);
+/** Cuts large pieces, and joins small ones. */
+function* partsOf(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
+  let [small, bytes]: [Uint8Array[], number] = [[], 0];
+  for (const piece of pieces) {
+    for (let at = 0; at < piece.length; at += PIECE_BYTES) {
+      const part = piece.subarray(at, at + PIECE_BYTES);
+      small.push(part);
+      bytes += part.length;
+      if (bytes < PIECE_BYTES) continue;
+      yield small.length === 1 ? part : Buffer.concat(small);
+      [small, bytes] = [[], 0];
+    }
   }
+  if (bytes > 0) yield Buffer.concat(small);
 }

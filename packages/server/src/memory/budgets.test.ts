@@ -2,66 +2,75 @@ import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { test } from "node:test";
 import { MEMORY_MB_MIN, memorySizes, setMemory, setMemoryShare, silentLogger } from "@caucus/base";
-import { createBudgets, VIEW_BYTES } from "./budgets.ts";
-import { Reservation } from "./reservation.ts";
+import { contextOf, newServer } from "../../test/contexts.ts";
+import { createBudgets, type Resources } from "./budgets.ts";
+import { Reservation, type Resource } from "./reservation.ts";
 
 const MIB = 1_024 * 1_024;
 
-test("H219: at the least sum, any caller can join a revision, and stream lists", (t) => {
+/** As many of `count` reservations as one connection gets. */
+function fill(resource: Resource, size: number, count = 999): Reservation[] {
+  const socket = new Socket();
+  return Array.from({ length: count }, () => new Reservation(resource, socket)).filter((each) =>
+    each.tryHold(size),
+  );
+}
+
+test("H219: at the least sum, any caller can stream lists", (t) => {
   setMemory(memorySizes(MEMORY_MB_MIN.agent));
   t.after(() => setMemory(memorySizes()));
-  const budgets = createBudgets(10 * MIB, silentLogger);
-  const socket = new Socket();
-  const hold = (): boolean => new Reservation(budgets.answers, socket).tryHold(4 * MIB);
-  assert.deepEqual([hold(), hold(), hold()], [true, true, false]);
-  for (const { events } of Object.values(budgets.of)) {
-    for (const bytes of [24 * MIB, 8 * MIB]) assert.equal(events.take(socket, bytes), undefined);
-  }
-  const viewsOf = ({ views }: typeof budgets.of.user) =>
-    Array.from({ length: 999 }).filter(() => new Reservation(views, socket).tryHold(VIEW_BYTES))
-      .length;
-  assert.deepEqual([budgets.of.user, budgets.of.stranger].map(viewsOf), [224, 32]);
+  const { stranger, user } = createBudgets(10 * MIB, silentLogger);
+  assert.equal(fill(user.responses, 4 * MIB).length, 2);
+  assert.deepEqual([fill(user.views, 1).length, fill(stranger.views, 1).length], [224, 32]);
 });
 
 test("N158: the views of all callers together stay below the limit of a node", () => {
-  const { of } = createBudgets(10 * MIB, silentLogger);
-  const views = Object.values(of).reduce((sum, each) => sum + each.views.bytesMax / VIEW_BYTES, 0);
-  assert.ok(views < 1_024, `${views}`);
+  const { guest, stranger, user } = createBudgets(10 * MIB, silentLogger);
+  assert.ok(user.views.max + guest.views.max + stranger.views.max < 1_024);
 });
 
 test("H104: a stranger has only its own memory, and a guest borrows at most half of the users'", () => {
-  const { of } = createBudgets(10 * MIB, silentLogger);
-  const socket = new Socket();
-  const fill = (standing: keyof typeof of) =>
-    Array.from({ length: 64 }, () => new Reservation(of[standing].answers, socket)).filter((each) =>
-      each.tryHold(MIB),
-    );
+  const server = newServer();
+  const fill = (standing: "guest" | "stranger" | "user") =>
+    Array.from({ length: 64 }, () =>
+      Object.assign(contextOf(server), { standing }).reservation("responses"),
+    ).filter((each) => each.tryHold(MIB));
   const [stranger, guest, user] = [fill("stranger"), fill("guest"), fill("user")];
   assert.deepEqual([stranger.length, guest.length, user.length], [4, 16 + 4, 16]);
   for (const reservation of guest) reservation.close();
-  assert.deepEqual([of.guest.answers.bytes, fill("user").length], [0, 16]);
+  assert.deepEqual([server.budgets.guest.responses.bytes, fill("user").length], [0, 16]);
 });
 
 test("H260: near the limit, large messages go one at a time, and small ones and views as before", async (t) => {
   t.after(() => setMemoryShare(1));
-  const { user } = createBudgets(10 * MIB, silentLogger).of;
-  const socket = new Socket();
-  const fill = (use: keyof typeof user, bytes: number): Reservation[] =>
-    Array.from({ length: 8 }, () => new Reservation(user[use], socket)).filter((each) =>
-      each.tryHold(bytes),
-    );
+  const { agent, user } = createBudgets(10 * MIB, silentLogger);
   setMemoryShare(1 / 16);
-  assert.equal(fill("feeds", MIB).length, 4);
+  assert.equal(fill(agent.responses, MIB).length, 4);
   setMemoryShare(0);
-  for (const use of ["requests", "answers", "slots"] as const) {
-    const held = fill(use, MIB);
+  const large = { requests: MIB, responses: MIB, events: MIB, records: MIB, slots: 1 };
+  for (const [use, size] of Object.entries(large) as [keyof Resources, number][]) {
+    const held = fill(user[use], size);
     assert.equal(held.length, 1, use);
-    const next = new Reservation(user[use], socket).hold(MIB);
+    const next = new Reservation(user[use], new Socket()).hold(size);
     assert.equal(user[use].waiting, 1);
     held[0]?.close();
     await next;
   }
-  for (const use of ["requests", "answers", "views"] as const)
-    assert.equal(fill(use, VIEW_BYTES).length, 8, use);
-  assert.equal(fill("events", 3 * MIB).length, 8, "a revision can be joined");
+  for (const use of ["requests", "responses", "events"] as const)
+    assert.equal(fill(user[use], 64 * 1_024, 8).length, 8, use);
+  assert.equal(fill(user.views, 1, 8).length, 8);
+});
+
+test("H29: a response that turns out far larger than its reservation waits again, and holds nothing meanwhile", async () => {
+  const server = newServer();
+  const { responses } = server.budgets.user;
+  const crowd = Array.from({ length: 16 }, () => contextOf(server));
+  for (const context of crowd) assert.equal(context.hold(2 * MIB), undefined);
+  assert.equal(crowd[0]?.hold(2.1 * MIB), undefined);
+  const grown = crowd.map(async (context) => {
+    await context.hold(12 * MIB);
+    assert.ok(responses.bytes <= 32 * MIB && responses.bytes % (12 * MIB) === 0);
+    context.close();
+  });
+  await Promise.all(grown);
 });

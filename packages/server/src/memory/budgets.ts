@@ -1,114 +1,99 @@
+/** The memory and the places that the clients of all protocols share (docs/design/overload.md#budgets). */
 import { type Logger, MEMORY } from "@caucus/base";
 import type { Standing } from "@caucus/node";
 import { REQUEST_BYTES_MAX } from "../defaults.ts";
 import { clientShareOf } from "../limits/client-shares.ts";
+import { FairSemaphore, type SemaphoreOptions } from "./fair-semaphore.ts";
 import { MemoryBudget } from "./memory-budget.ts";
 
-const MIB = 1_024 * 1_024;
-/** The etcd port joins all events of a revision, which must fit for any caller and with any sum. */
-const CLIENT_EVENT_BYTES = 32 * MIB;
-/** What one view, and one slot, count for in their budgets. */
+/** A view comes with the memory of its smallest page. */
 export const VIEW_BYTES: number = 64 * 1_024;
-export const SLOT_BYTES: number = 4 * MIB;
+/** What a page takes while it is read: its records, and their encoding. */
+const SLOT_BYTES: number = 4 * 1_024 * 1_024;
 /** What an agent holds in its streams and buffers for one slow download, as measured. */
-export const FORWARDED_BYTES: number = 640 * 1_024;
-/** A slow client takes megabytes at once from the system's buffers, and then nothing for a while. */
+export const DOWNLOAD_BYTES: number = 640 * 1_024;
+const IDLE_MS = 5_000;
+/** Nobody needs spare memory, so a client that reads nothing may keep it for longer. */
 const SPARE_IDLE_MS = 120_000;
 
-/** The memory that the clients of all protocols share. */
-export interface Budgets {
-  /** H31: up to four requests of the largest size; half for one client. */
+/** What the callers of one class draw on. H267: who waits for one of these holds none of it, nor of a later one. */
+export interface Resources {
+  /** H31: bodies, until they are answered. */
   readonly requests: MemoryBudget;
   /** H29: responses that stay whole until their clients have read them. */
-  readonly answers: MemoryBudget;
-  /** H51: large messages of watches that clients have not read. */
+  readonly responses: MemoryBudget;
+  /** H51: the messages of watches that clients have not read. */
   readonly events: MemoryBudget;
-  /** H43: the unsent pages of streamed lists, beyond what comes with their views. */
-  readonly lists: MemoryBudget;
-  /** H104: responses to unauthenticated clients. */
-  readonly strangers: MemoryBudget;
-  /** H104: the budgets that a caller draws on. Those above are the users'. */
-  readonly of: Readonly<Record<Standing, Readonly<Record<BudgetUse, MemoryBudget>>>>;
+  /** H84: the long responses that an agent passes on. It does not know their callers' rights. */
+  readonly downloads: FairSemaphore;
+  /** H43: one for each streamed list. */
+  readonly views: FairSemaphore;
+  /** The bytes of large records in streamed lists. In `responses`, slow downloads would hold up gets. */
+  readonly records: FairSemaphore;
+  /** One for each page that is being read, in a list's first megabytes or later. */
+  readonly slots: FairSemaphore;
+  readonly lateSlots: FairSemaphore;
+  /** The bytes that make lists faster. Nobody waits for them, so slow clients that have them hold up nobody. */
+  readonly spare: FairSemaphore;
 }
 
-/**
- * - `feeds`: the pages of the registry that agents load.
- * - `forwarded`: the long responses that an agent passes on. It does not know their callers' rights.
- * - `views`: one for each streamed list, with the memory of its smallest page.
- * - `slots`, `lateSlots`: one for each page that is being read, in a list's first megabytes or later.
- * - `spare`: nobody waits for it, because a response can do without.
- */
-export type BudgetUse = "requests" | "answers" | "events" | "feeds" | "forwarded" | ListUse;
-type ListUse = "lists" | "views" | "slots" | "lateSlots" | "spare";
+/** H104: each class has its own, so none can starve another. `agent` is for the pages of the registry. */
+export type Budgets = Readonly<Record<Standing | "agent", Resources>>;
 
 export function createBudgets(requestBytesMax: number, logger: Logger): Budgets {
-  const budget = (of: string, bytesMax: number, options = {}): MemoryBudget =>
-    new MemoryBudget({
-      of,
-      bytesMax,
-      clientBytesMax: bytesMax / 2,
-      isGuarded: true,
-      logger,
-      nowMs: () => performance.now(),
-      ...options,
-    });
-  const unread = (of: string, bytesMax: number): MemoryBudget =>
-    budget(of, bytesMax, { idleMsMax: 5_000 });
-  // With less, a revision that is being joined could wait for memory that it holds itself.
-  const events = (of: string): MemoryBudget =>
-    budget(of, MEMORY.events, {
-      clientBytesMax: CLIENT_EVENT_BYTES,
-      idleMsMax: 5_000,
-      isGuarded: false,
-    });
-  const onePool = (
-    of: string,
-    bytesMax: number,
-    clientBytesMax: number,
-    options = {},
-  ): MemoryBudget =>
-    budget(of, bytesMax, { clientBytesMax, idleMsMax: 5_000, hasOnePool: true, ...options });
-  const spare = onePool("gathered lists", MEMORY.gathered, MEMORY.gathered, {
-    idleMsMax: SPARE_IDLE_MS,
+  const limits = (of: string, max: number, clientMax: number): SemaphoreOptions => ({
+    of,
+    max,
+    clientMax,
+    idleMsMax: IDLE_MS,
+    isGuarded: true,
+    logger,
+    nowMs: () => performance.now(),
   });
-  const ofLists = (
+  const budget = (of: string, max: number): MemoryBudget =>
+    new MemoryBudget(limits(of, max, max / 2));
+  // With fewer near the limit, short lists would wait for slow downloads.
+  const places = (
     of: string,
     bytes: number,
     clientBytes: number,
-  ): Record<ListUse, MemoryBudget> => ({
-    lists: onePool(`pages of ${of}`, bytes / 2, clientBytes / 2),
-    // With fewer, short lists would wait for slow downloads.
-    views: onePool(of, bytes / 2, clientBytes / 2, { isGuarded: false }),
-    slots: onePool(`reads of ${of}`, bytes, Math.min(bytes / 2, clientBytes)),
-    lateSlots: onePool(`reads of ${of}`, bytes / 2, bytes / 4),
+    bytesEach: number,
+  ): FairSemaphore =>
+    new FairSemaphore({
+      ...limits(of, bytes / bytesEach, clientBytes / bytesEach),
+      bytesEach,
+      isGuarded: bytesEach === SLOT_BYTES,
+    });
+  const { anonymous, anonymousLists, answers, events, forwarded, gathered, lists } = MEMORY;
+  const passedOn = "responses that this agent passes on";
+  const downloads = places(passedOn, forwarded, clientShareOf(forwarded), DOWNLOAD_BYTES);
+  const spare = new FairSemaphore({
+    ...limits("gathered lists", gathered, gathered),
+    idleMsMax: SPARE_IDLE_MS,
+  });
+  const resources = (
+    whose: string,
+    [requestBytes, responseBytes, listBytes, clientListBytes]: Sizes,
+  ): Resources => ({
+    requests: budget(`large requests${whose}`, requestBytes),
+    responses: budget(`large unread responses${whose}`, responseBytes),
+    events: budget(`unread events${whose}`, events),
+    downloads,
+    views: places(`streamed lists${whose}`, listBytes, clientListBytes, VIEW_BYTES),
+    records: new FairSemaphore(limits(`pages of lists${whose}`, listBytes, clientListBytes)),
+    slots: places(`reads of lists${whose}`, 2 * listBytes, listBytes, SLOT_BYTES),
+    lateSlots: places(`reads of long lists${whose}`, listBytes, listBytes / 2, SLOT_BYTES),
     spare,
   });
-  const requestBytes =
-    requestBytesMax === REQUEST_BYTES_MAX ? MEMORY.requests : 4 * requestBytesMax;
-  const user = {
-    requests: budget("large requests", requestBytes),
-    answers: unread("large responses that clients have not read", MEMORY.answers),
-    events: events("events that clients have not read"),
-    feeds: unread("pages that agents have not read", MEMORY.answers),
-    forwarded: onePool(
-      "responses that this agent passes on",
-      MEMORY.forwarded,
-      clientShareOf(MEMORY.forwarded),
-      { isGuarded: false },
-    ),
-    ...ofLists("streamed lists", MEMORY.lists, clientShareOf(MEMORY.lists)),
+  const requests = requestBytesMax === REQUEST_BYTES_MAX ? MEMORY.requests : 4 * requestBytesMax;
+  const user = resources("", [requests, answers, lists, clientShareOf(lists)]);
+  const few: Sizes = [anonymous, anonymous, anonymousLists, anonymousLists / 4];
+  return {
+    user,
+    guest: resources(" without a credential", few),
+    stranger: resources(" without a credential", few),
+    agent: { ...user, responses: budget("pages that agents have not read", answers) },
   };
-  const { anonymous, anonymousLists } = MEMORY;
-  const withoutCredential = (): Budgets["of"]["user"] => ({
-    requests: budget("large requests without a credential", anonymous),
-    answers: unread("responses to callers without a credential", anonymous),
-    events: events("events for callers without a credential"),
-    feeds: user.feeds,
-    forwarded: user.forwarded,
-    ...ofLists("lists for callers without a credential", anonymousLists, anonymousLists / 4),
-  });
-  const [guest, stranger] = [withoutCredential(), withoutCredential()];
-  for (const use of ["requests", "answers", "lists", "views", "slots", "lateSlots"] as const)
-    guest[use].lender = user[use];
-  return { ...user, strangers: stranger.answers, of: { user, guest, stranger } };
 }
+
+type Sizes = readonly [requests: number, responses: number, lists: number, clientLists: number];

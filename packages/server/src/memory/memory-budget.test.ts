@@ -21,8 +21,8 @@ function harness(idleMsMax = 10) {
   const time = { nowMs: 0 };
   const room = new MemoryBudget({
     of: "things",
-    bytesMax: 100,
-    clientBytesMax: 60,
+    max: 100,
+    clientMax: 60,
     idleMsMax,
     logger: silentLogger,
     nowMs: () => time.nowMs,
@@ -30,17 +30,26 @@ function harness(idleMsMax = 10) {
   return { room, time };
 }
 
+/** Undefined if there is no room. */
+function sent(room: MemoryBudget, socket: Socket, bytes: number): Reservation | undefined {
+  const reservation = new Reservation(room, socket);
+  if (!reservation.tryHold(bytes)) return undefined;
+  reservation.send(bytes);
+  return reservation;
+}
+
 test("H29: whoever gives nothing back for longest makes room, and nobody who does", () => {
   const { room, time } = harness();
   const [slow, idle, newcomer] = ["a", "b", "c"].map(connectionOf) as [Socket, Socket, Socket];
-  room.take(slow, 50);
+  const ofSlow = sent(room, slow, 50);
   time.nowMs = 1;
-  room.take(idle, 50);
+  sent(room, idle, 50);
   time.nowMs = 9;
-  assert.match(room.take(newcomer, 30) ?? "", /^things can use at most 100 bytes in total$/);
-  room.giveBack(slow, 1);
+  assert.equal(sent(room, newcomer, 30), undefined);
+  assert.equal(room.poolFor(30).refuse(newcomer, 30), "things can use at most 100 bytes in total");
+  ofSlow?.send(49);
   time.nowMs = 11;
-  assert.equal(room.take(newcomer, 30), undefined);
+  assert.ok(sent(room, newcomer, 30));
   assert.deepEqual([slow.destroyed, idle.destroyed], [false, true]);
   assert.deepEqual([room.bytes, room.refused, room.ended], [79, 1, 1]);
 });
@@ -48,22 +57,25 @@ test("H29: whoever gives nothing back for longest makes room, and nobody who doe
 test("H29: one client can't take the room of all, and makes room for itself only", () => {
   const { room, time } = harness();
   const [first, second, other] = ["a", "a", "b"].map(connectionOf) as [Socket, Socket, Socket];
-  room.take(other, 40);
+  sent(room, other, 40);
   time.nowMs = 5;
-  room.take(first, 40);
+  sent(room, first, 40);
   time.nowMs = 12;
-  assert.match(room.take(second, 40) ?? "", /things can use at most 60 bytes per client/);
+  assert.equal(sent(room, second, 40), undefined);
+  assert.equal(room.poolFor(40).refuse(second, 40), "things can use at most 60 bytes per client");
   time.nowMs = 15;
-  assert.equal(room.take(second, 40), undefined);
+  assert.ok(sent(room, second, 40));
   assert.deepEqual([other.destroyed, first.destroyed], [false, true]);
 });
 
 test("H29: what is alone may be larger than the room, and a closed connection holds nothing", () => {
   const { room } = harness();
   const socket = connectionOf("a");
-  assert.equal(room.take(socket, 1_000), undefined);
+  const reservation = sent(room, socket, 1_000);
+  assert.equal(room.bytes, 1_000);
   socket.destroy();
-  room.giveBack(socket, 1_000);
+  assert.equal(room.bytes, 0);
+  reservation?.giveBack();
   assert.equal(room.bytes, 0);
 });
 

@@ -1,74 +1,80 @@
 import { CaucusError } from "@caucus/base";
+import type { FairSemaphore } from "./fair-semaphore.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
-import type { MemoryPool } from "./memory-pool.ts";
 import type { Channel } from "./read-progress.ts";
 
 const NOT_APPLIED = { outcome: "not_applied" } as const;
 
-/** What one request has of a budget, for one message at a time. Close it when the request ends. */
+export type Resource = MemoryBudget | FairSemaphore;
+
+/**
+ * What one request has of a budget or a semaphore, for one message at a time. Close it when the request ends.
+ * H267: it never waits while it holds something.
+ */
 export class Reservation {
-  readonly #budget: MemoryBudget;
+  readonly #resource: Resource;
   readonly #socket: Channel;
-  #pool: MemoryPool | undefined;
-  #bytes = 0;
+  readonly #lender: Resource | undefined;
+  #pool: FairSemaphore | undefined;
+  #size = 0;
   #isUnread = false;
   #isClosed = false;
   #endWait: ((isLate: boolean) => void) | undefined;
 
-  constructor(budget: MemoryBudget, socket: Channel) {
-    this.#budget = budget;
+  /** H104: while half of the `lender` stays free, that is used first. */
+  constructor(resource: Resource, socket: Channel, lender?: Resource) {
+    this.#resource = resource;
     this.#socket = socket;
+    this.#lender = lender;
   }
 
-  get bytes(): number {
-    return this.#bytes;
+  /** In bytes, or in what its semaphore counts. */
+  get size(): number {
+    return this.#size;
   }
 
-  get bytesMax(): number {
-    return this.#budget.bytesMax;
+  /** Who holds this much has its pool alone. */
+  get max(): number {
+    return Math.max(this.#resource.max, this.#lender?.max ?? 0);
   }
 
-  /** Adds `bytes` if they fit now. */
-  tryGrow(bytes: number): boolean {
-    const fits = this.#poolFor(bytes).hasRoom(this.#socket, bytes);
-    if (fits) this.#set(this.#bytes + bytes, this.#isUnread);
+  /** Adds `size` if it fits now into that `part` of the total. */
+  tryGrow(size: number, part = 1): boolean {
+    const fits = this.#poolFor(size).hasRoom(this.#socket, size, part);
+    if (fits) this.#set(this.#size + size, this.#isUnread);
     return fits;
   }
 
-  /** Like `tryGrow`, but leaves half of each limit to those who can't do without. */
-  tryBorrow(bytes: number): boolean {
-    return this.#poolFor(bytes).canLend(this.#socket, bytes) && this.tryGrow(bytes);
+  /** Like `tryGrow`, but closes no connection, and leaves half of each limit to those who can't do without. */
+  tryBorrow(size: number): boolean {
+    return this.#poolFor(size).canLend(this.#socket, size) && this.tryGrow(size);
+  }
+
+  /** Reserves `size` if it fits now. Whatever it holds already counts as enough. */
+  tryHold(size: number): boolean {
+    return this.#size > 0 || this.#isClosed || this.tryGrow(size);
   }
 
   /**
-   * Reserves `bytes` if they fit now. A request that has room already never waits for more, because
-   * such requests could wait for each other.
+   * Like `tryHold`, and returns a promise only if it has to wait. That rejects with CaucusError: `overloaded`
+   * after `timeoutMs`, or `aborted` if the request or its connection ends.
    */
-  tryHold(bytes: number): boolean {
-    return this.#bytes > 0 || this.#isClosed || this.tryGrow(bytes);
-  }
-
-  /**
-   * Reserves `bytes`, and returns a promise only if it has to wait for them. That rejects with
-   * CaucusError: `overloaded` after `timeoutMs`, or `aborted` if the request or its connection ends.
-   */
-  hold(bytes: number, timeoutMs?: number): Promise<void> | undefined {
-    return this.tryHold(bytes) ? undefined : this.#wait(bytes, timeoutMs);
+  hold(size: number, timeoutMs?: number): Promise<void> | undefined {
+    return this.tryHold(size) ? undefined : this.#wait(size, timeoutMs);
   }
 
   /** Counts what the message really takes, whatever the limits say. */
-  resize(bytes: number, isUnread = false): void {
-    this.#set(bytes, isUnread);
+  resize(size: number, isUnread = false): void {
+    this.#set(size, isUnread);
   }
 
   /** Like `resize`, for a message that the client must now read, or lose its connection to a waiter. */
-  send(bytes: number): void {
-    this.#set(bytes, true);
+  send(size: number): void {
+    this.#set(size, true);
   }
 
-  /** By default, all of it. */
-  giveBack(bytes: number = this.#bytes): void {
-    this.#set(Math.max(0, this.#bytes - bytes), this.#isUnread);
+  giveBack(): void {
+    this.#set(0, false);
   }
 
   close(): void {
@@ -82,21 +88,23 @@ export class Reservation {
     this.#endWait?.(false);
   }
 
-  #poolFor(bytes: number): MemoryPool {
-    return (this.#bytes > 0 && this.#pool) || this.#budget.poolFor(this.#socket, bytes);
+  #poolFor(size: number): FairSemaphore {
+    if (this.#size > 0 && this.#pool !== undefined) return this.#pool;
+    const lent = this.#lender?.poolFor(size);
+    return lent?.canLend(this.#socket, size) === true ? lent : this.#resource.poolFor(size);
   }
 
-  async #wait(bytes: number, timeoutMs: number | undefined): Promise<void> {
+  async #wait(size: number, timeoutMs: number | undefined): Promise<void> {
     const socket = this.#socket;
-    const pool = this.#budget.poolFor(socket, bytes);
+    const pool = this.#poolFor(size);
     let timer: NodeJS.Timeout | undefined;
     const isLate = await new Promise<boolean>((resolve) => {
       if (socket.destroyed) return resolve(false);
       const grant = (): void => {
-        this.resize(bytes);
+        this.resize(size);
         resolve(false);
       };
-      const withdraw = pool.enqueue(socket, { bytes, grant });
+      const withdraw = pool.enqueue(socket, { size, grant });
       this.#endWait = (isOver) => {
         withdraw();
         resolve(isOver);
@@ -106,17 +114,16 @@ export class Reservation {
     clearTimeout(timer);
     if (this.#isClosed || socket.destroyed)
       throw new CaucusError("aborted", "the client has gone", NOT_APPLIED);
-    if (isLate) throw CaucusError.overloaded(pool.refuse(socket, bytes), NOT_APPLIED);
+    if (isLate) throw CaucusError.overloaded(pool.refuse(socket, size), NOT_APPLIED);
   }
 
-  #set(bytes: number, isUnread: boolean): void {
-    const before = this.#bytes;
-    if (this.#isClosed || (bytes === before && (bytes === 0 || isUnread === this.#isUnread)))
-      return;
-    const unread = (isUnread ? bytes : 0) - (this.#isUnread ? before : 0);
-    if (before === 0) this.#pool = this.#budget.poolFor(this.#socket, bytes);
-    this.#bytes = bytes;
+  #set(size: number, isUnread: boolean): void {
+    const before = this.#size;
+    if (this.#isClosed || (size === before && (size === 0 || isUnread === this.#isUnread))) return;
+    const unread = (isUnread ? size : 0) - (this.#isUnread ? before : 0);
+    this.#pool = this.#poolFor(size);
+    this.#size = size;
     this.#isUnread = isUnread;
-    this.#pool?.add(this.#socket, bytes - before, unread);
+    this.#pool.add(this.#socket, size - before, unread);
   }
 }

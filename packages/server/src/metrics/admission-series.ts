@@ -1,7 +1,10 @@
 import type { Scheduler } from "@caucus/base";
 import type { Registry } from "prom-client";
 import type { Budgets } from "../memory/budgets.ts";
+import type { Resource } from "../memory/reservation.ts";
 import { Series } from "./series.ts";
+
+const UNREAD = ["responses", "events", "downloads", "views", "records", "spare"] as const;
 
 /** These count the requests of all protocols. Their names are those of a release. */
 export function declareAdmissionSeries(
@@ -10,16 +13,12 @@ export function declareAdmissionSeries(
   slices: Scheduler,
 ): void {
   const series = new Series(registry, "caucus_http");
-  const all = Object.values(budgets.of);
-  const requests = all.map((each) => each.requests);
-  const ofAnswers = [
-    budgets.of.user.spare,
-    budgets.of.user.feeds,
-    budgets.of.user.forwarded,
-    ...all.flatMap(({ answers, events, lists, views }) => [answers, events, lists, views]),
-  ];
+  const all = Object.values(budgets);
+  const requests: Resource[] = all.map((each) => each.requests);
+  const ofAnswers = all.flatMap((each) => UNREAD.map((use) => each[use]));
+  // Some are those of several classes.
   const total = (count: "bytes" | "waiting" | "refused" | "ended", among = ofAnswers): number =>
-    among.reduce((sum, budget) => sum + budget[count], 0);
+    [...new Set(among)].reduce((sum, resource) => sum + resource[count], 0);
   series.gauge(
     "memory_waiting",
     "Requests, responses and events that are waiting for memory.",

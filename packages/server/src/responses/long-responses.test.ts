@@ -12,12 +12,12 @@ const BYTES = new Uint8Array(2 * MIB);
 
 function setUp(standing: "user" | "stranger" = "user") {
   const server = newServer();
-  const budgets = server.budgets.of[standing];
-  const responses = new LongResponses(16 * MIB, processScheduler);
+  const budgets = server.budgets[standing];
+  const responses = new LongResponses(processScheduler);
   const seen = { bytes: 0, pages: [] as number[] };
   async function* pagesOf(total: number, memory: ResponseMemory) {
     for (let left = total; left > 0; ) {
-      const bytes = await memory.readPage(0, async (bytesMax) => Math.min(left, bytesMax));
+      const bytes = await memory.readPage(0, 1, async (bytesMax) => Math.min(left, bytesMax));
       seen.pages.push(bytes);
       seen.bytes += bytes;
       left -= bytes;
@@ -37,18 +37,18 @@ function setUp(standing: "user" | "stranger" = "user") {
     });
     return { context, response, close: () => context.close() };
   };
-  /** Takes all that a budget has for the first address. Returns the function that frees it. */
-  const exhaust = (use: "spare" | "lists" | "views") => {
+  /** Takes all that slow clients at the first address can have. Returns the function that frees it. */
+  const exhaust = (use: "spare" | "views") => {
     const reservation = contextOf(server).reservation(use);
-    reservation.resize(use === "views" ? (7 / 8) * reservation.bytesMax : reservation.bytesMax);
+    reservation.resize(use === "views" ? (7 / 8) * reservation.max : 0.75 * reservation.max);
     return () => reservation.close();
   };
   const heldMib = () =>
-    (["answers", "lists", "views", "spare"] as const).reduce(
+    (["responses", "records", "views", "spare"] as const).reduce(
       (sum, use) => sum + budgets[use].bytes,
       0,
     ) / MIB;
-  return { ask, budgets, exhaust, heldMib, seen };
+  return { ask, budgets, exhaust, heldMib, responses, seen };
 }
 
 test("H150: a shared response counts once, for as long as any client has not read it", async () => {
@@ -102,19 +102,16 @@ test("H150: if the client of a build goes, the next one builds the response", as
 test("H150: a crowd shares one build while slow clients have all the spare memory", async () => {
   const { ask, exhaust, seen } = setUp();
   exhaust("spare");
-  exhaust("lists");
   const crowd = await Promise.all(Array.from({ length: 50 }, () => ask(3).response));
   assert.deepEqual([new Set(crowd.map(({ built }) => built)).size, seen.bytes / MIB], [1, 3]);
 });
 
 test("H43: a list that outgrows what it has borrowed begins again, and keeps none of it", async () => {
-  const { ask, budgets, exhaust, heldMib } = setUp();
+  const { ask, exhaust, heldMib } = setUp();
   exhaust("spare");
-  exhaust("lists");
   const before = heldMib();
   const { built } = await ask(20, { isCached: true }).response;
   assert.ok(built.rest !== undefined && heldMib() - before < 0.1, `${heldMib() - before} MiB`);
-  assert.equal(budgets.answers.bytes, 0);
 });
 
 test("H150: a request that waits for its own address's share holds up no equal one, and then shares it", async () => {
@@ -203,7 +200,7 @@ test("H43: responses that can't be streamed grow one at a time, also in the smal
   );
   await first?.response;
   await setImmediate();
-  assert.deepEqual([grown, budgets.answers.waiting], [["a"], 1]);
+  assert.deepEqual([grown, budgets.responses.waiting], [["a"], 1]);
   first?.close();
   await second?.response;
 });
@@ -221,4 +218,30 @@ test("H150: a cached response keeps only its own bytes alive", async () => {
     [4, 9],
   );
   again.close();
+});
+
+test("H268: near the limit, cached responses are dropped", async (t) => {
+  t.after(() => setMemoryShare(1));
+  const { ask, responses, seen } = setUp();
+  for (const share of [1, 1, 0]) {
+    setMemoryShare(share);
+    responses.shrink();
+    const { close, response } = ask(1.5, { isCached: true });
+    await response;
+    close();
+  }
+  assert.equal(seen.bytes / MIB, 3);
+});
+
+test("H29: a page that can grow sixfold is read only as far as that is reserved", async () => {
+  const { ask, heldMib } = setUp();
+  const { response } = ask(0, {
+    async build(memory) {
+      const [bytes, mib] = await memory.readPage(0, 6, async (bytes) => [bytes, heldMib()] as const);
+      assert.ok(bytes > PAGE_BYTES_MIN && 6 * bytes <= mib * MIB);
+      return { revision: 5, pieces: [BYTES] };
+    },
+  });
+  await response;
+  assert.equal(heldMib(), 2);
 });

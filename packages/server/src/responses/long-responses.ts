@@ -2,7 +2,7 @@
  * H43, H150: builds and sends the long responses of all APIs. Memory is reserved before anything long is
  * read, and equal requests share one response (docs/design/long-answers.md).
  */
-import type { Scheduler } from "@caucus/base";
+import { allowanceOf, type Scheduler } from "@caucus/base";
 import type { RequiredPermission } from "@caucus/node";
 import type { RequestContext } from "../context/request-context.ts";
 import { type Building, bytesIn, type Pieces, ResponseMemory } from "./response-memory.ts";
@@ -61,12 +61,19 @@ export class LongResponses {
   readonly #crowds = new Map<string, Crowd>();
   /** Oldest first. */
   readonly #cached = new Map<string, Finished>();
-  readonly #cachedBytesMax: number;
   #cachedBytes = 0;
 
-  constructor(cachedBytesMax: number, scheduler: Scheduler) {
+  constructor(scheduler: Scheduler) {
     this.#scheduler = scheduler;
-    this.#cachedBytesMax = cachedBytesMax;
+  }
+
+  /** Drops the oldest cached responses beyond their allowance. */
+  shrink(): void {
+    for (const oldest of this.#cached.keys()) {
+      if (this.#cached.size <= CACHED_MAX && this.#cachedBytes <= allowanceOf("cachedAnswers"))
+        break;
+      this.#evict(oldest);
+    }
   }
 
   /** @throws what `build` throws, and CaucusError like `Reservation.hold` and `Caller.hold` */
@@ -163,17 +170,14 @@ export class LongResponses {
 
   #cache(name: string, finished: Finished): void {
     this.#evict(name);
-    if (finished.bytes > this.#cachedBytesMax) return;
+    if (finished.bytes > allowanceOf("cachedAnswers")) return;
     // A piece may be cut from a pool of Node.js, or from a page, all of which it would keep alive.
     const { pieces } = finished.built;
     for (const [at, piece] of pieces.entries())
       if (piece.buffer.byteLength > piece.length) pieces[at] = new Uint8Array(piece);
     this.#cached.set(name, finished);
     this.#cachedBytes += name.length + finished.bytes;
-    for (const oldest of this.#cached.keys()) {
-      if (this.#cached.size <= CACHED_MAX && this.#cachedBytes <= this.#cachedBytesMax) break;
-      this.#evict(oldest);
-    }
+    this.shrink();
   }
 
   #evict(name: string): void {

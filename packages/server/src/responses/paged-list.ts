@@ -3,6 +3,7 @@ import { CaucusError } from "@caucus/base";
 import { compareBytes } from "@caucus/kv";
 import {
   emptyPage,
+  growthOf,
   type KeyListing,
   type KeyRange,
   type KeyValues,
@@ -84,7 +85,8 @@ export class PagedList<Page> {
   page(): Promise<Page> {
     const [memory, total] = [this.#memory, this.#source.bytesMax];
     if (memory === undefined) return this.#read(this.pageKeys, {});
-    return memory.readPage(this.#nextBytes, async (bytesMax) => {
+    const { encoding } = this.#source;
+    return memory.readPage(this.#nextBytes, growthOf(encoding), async (bytesMax) => {
       const keysMax = Math.min(this.pageKeys, Math.floor(bytesMax / KEY_OVERHEAD_BYTES));
       const isLarge = bytesMax > PAGE_BYTES_MIN && keysMax > SMALL_PAGE_KEYS;
       const options = {

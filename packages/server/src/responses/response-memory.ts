@@ -1,6 +1,6 @@
 import { CaucusError, wholeResponseBytesMax, wholeResponseBytesNow } from "@caucus/base";
 import type { RequestContext } from "../context/request-context.ts";
-import { SLOT_BYTES, VIEW_BYTES } from "../memory/budgets.ts";
+import { VIEW_BYTES } from "../memory/budgets.ts";
 import type { Reservation } from "../memory/reservation.ts";
 
 /** Of keys and values. A page has one record even if that is larger. */
@@ -13,13 +13,11 @@ const PAGE_MS = 250;
 const SHORT_LIST_BYTES: number = 5 * 1_024 * 1_024;
 /** A response that stays whole has more than this only if no other one has. */
 const SHARED_BYTES_MAX: number = 8 * 1_024 * 1_024;
-/** More than any budget has, so such a reservation is granted to one response at a time. */
-const EXCLUSIVE_BYTES: number = 2 ** 40;
 
 const SHORTAGE = new CaucusError("overloaded", "the response has to wait for memory");
 
-/** The budgets that a response draws on, in the order in which it may wait for them. */
-const USES = ["answers", "views", "lists", "spare"] as const;
+/** What a response holds until it is sent, in the order in which it may wait for them (H267). */
+const USES = ["responses", "views", "records", "spare"] as const;
 type Use = (typeof USES)[number];
 
 /** The bytes of a response. */
@@ -54,7 +52,7 @@ function tooLargeNow(bytesMax: number): CaucusError {
  */
 export class ResponseMemory {
   readonly context: RequestContext;
-  shortage: { readonly use: Use; readonly bytes: number } | undefined;
+  shortage: { readonly use: Use; readonly size: number } | undefined;
   /** Whether the response will serve other requests too, if it is gathered whole. */
   isShared = false;
   /** Whether the last page was larger than the least. Only then is the next one read ahead. */
@@ -68,7 +66,8 @@ export class ResponseMemory {
   #bytes = 0;
   #wholeBytesMax: number = Number.POSITIVE_INFINITY;
   #pageBytes = 0;
-  #isExclusive = false;
+  /** Whether it has taken the last quarter of the spare memory. */
+  #hasLastSpare = false;
   #isStreamed = false;
   #lacksView = false;
   #isSending = false;
@@ -89,12 +88,12 @@ export class ResponseMemory {
 
   /** Whether the response may keep a view, and so be streamed. A build that began without one gets none. */
   tryView(): boolean {
-    this.#lacksView ||= !this.#of.views.tryHold(VIEW_BYTES);
+    this.#lacksView ||= !this.#of.views.tryHold(1);
     return !this.#lacksView;
   }
 
   lackOfView(): CaucusError {
-    this.shortage = { use: "views", bytes: VIEW_BYTES };
+    this.shortage = { use: "views", size: 1 };
     return SHORTAGE;
   }
 
@@ -104,73 +103,67 @@ export class ResponseMemory {
    * @throws a shortage, or CaucusError `invalid_argument` if it can never fit, or `overloaded` if not now
    */
   require(bytes: number): void {
+    const { responses, spare } = this.#of;
     this.context.check();
     if (bytes > wholeResponseBytesMax()) throw tooLarge();
     // H261: asked only while it is small, or it would be refused for the memory that it has taken itself.
     if (this.#bytes <= SHARED_BYTES_MAX) this.#wholeBytesMax = wholeResponseBytesNow();
     if (bytes > this.#wholeBytesMax) throw tooLargeNow(this.#wholeBytesMax);
     this.#bytes = bytes;
-    if (this.#isExclusive) this.count(Math.max(bytes, PAGE_BYTES));
-    if (bytes <= this.context.entrance.uncountedBytes || this.tryCover(bytes)) return;
-    const size = Math.max(bytes, 8 * this.#of.answers.bytes);
-    this.#of.answers.giveBack();
-    this.#require("answers", size > SHARED_BYTES_MAX ? EXCLUSIVE_BYTES : size);
-    this.#noteExclusive();
-    this.#of.spare.giveBack();
-  }
-
-  /** Makes what is reserved reach `bytes`, if that takes only memory for which nobody waits. */
-  tryCover(bytes: number): boolean {
-    const { answers, lists, spare } = this.#of;
-    const mayBorrow = this.isShared && !this.#isStreamed && bytes <= SHORT_LIST_BYTES;
-    const lacking = bytes - USES.reduce((sum, use) => sum + this.#of[use].bytes, 0);
-    return (
-      lacking <= 0 ||
-      this.#isExclusive ||
-      (spare.bytes + lacking <= spare.bytesMax / 2 && spare.tryGrow(lacking)) ||
-      (lists.bytes + lacking <= 2 * PAGE_BYTES && lists.tryBorrow(lacking)) ||
-      (mayBorrow && answers.tryBorrow(answers.bytes > 0 ? lacking : Math.max(lacking, PAGE_BYTES)))
-    );
+    // Who has its pool alone may grow in it.
+    if (responses.size >= responses.max) responses.resize(Math.max(bytes, responses.size));
+    if (bytes <= this.context.entrance.uncountedBytes || this.#tryCover(bytes)) return;
+    const ahead = Math.max(bytes, 8 * responses.size);
+    responses.giveBack();
+    this.#require("responses", ahead > SHARED_BYTES_MAX ? Math.max(bytes, responses.max) : ahead);
+    spare.giveBack();
   }
 
   /**
    * H43: reads one page in a slot, which is given back before the page is sent. So those who wait for one
-   * wait only for this node. `read` gets the size of the page, which is at least `bytesMin`.
+   * wait only for this node. `read` gets the size of the page, which is at least `bytesMin`. Encoded, it may
+   * take `growth` times as much.
    */
-  async readPage<Page>(bytesMin: number, read: (bytesMax: number) => Promise<Page>): Promise<Page> {
+  async readPage<Page>(
+    bytesMin: number,
+    growth: number,
+    read: (bytesMax: number) => Promise<Page>,
+  ): Promise<Page> {
     const { context, taken } = this;
-    if (bytesMin > PAGE_BYTES_MIN && !this.tryCover(this.#bytes + bytesMin)) {
-      if (this.#isSending) await this.#of.lists.hold(bytesMin, context.memoryWaitMs());
-      else this.#require("lists", bytesMin);
+    const recordBytes = bytesMin > PAGE_BYTES_MIN ? bytesMin * growth : 0;
+    if (recordBytes > 0 && !this.#tryCover(this.#bytes + recordBytes)) {
+      if (this.#isSending) await this.#of.records.hold(recordBytes, context.memoryWaitMs());
+      else this.#require("records", recordBytes);
     }
-    this.#pageBytes = bytesMin;
+    this.#pageBytes = recordBytes;
     const slot = this.#of[taken.bytes < SHORT_LIST_BYTES ? "slots" : "lateSlots"];
-    await slot.hold(SLOT_BYTES, context.memoryWaitMs());
+    await slot.hold(1, context.memoryWaitMs());
     try {
       context.check();
       const wanted = taken.timeMs > 0 ? (taken.bytes * PAGE_MS) / taken.timeMs : PAGE_BYTES;
       let bytes = Math.floor(Math.min(wanted, PAGE_BYTES));
-      while (bytes > VIEW_BYTES && !this.tryCover(this.#bytes + bytes)) bytes >>= 1;
+      while (bytes > VIEW_BYTES && !this.#tryCover(this.#bytes + bytes * growth)) bytes >>= 1;
       this.isFast = bytes > VIEW_BYTES;
-      this.#pageBytes = Math.max(bytesMin, this.isFast ? bytes : PAGE_BYTES_MIN);
-      return await read(this.#pageBytes);
+      bytes = Math.max(bytesMin, this.isFast ? bytes : PAGE_BYTES_MIN);
+      this.#pageBytes = bytes > PAGE_BYTES_MIN ? bytes * growth : bytes;
+      return await read(bytes);
     } finally {
       slot.giveBack();
     }
   }
 
   /**
-   * Takes pieces for as long as they fit in `bytesMax`, and in memory for which nobody waits. The others
-   * are left to be streamed. A response that is small by its bytes is always taken whole.
+   * Takes pieces for as long as they fit in `bytesMax`, and in spare memory. The others are left to be
+   * streamed. A response that is small by its bytes is always taken whole.
    * @throws a shortage
    */
   async gather(
     source: AsyncIterator<Uint8Array>,
-    bytesMax: number = EXCLUSIVE_BYTES,
+    bytesMax: number = Number.POSITIVE_INFINITY,
   ): Promise<Pieces> {
     const pieces: Uint8Array[] = [];
     const mayGrow = (bytes: number): boolean =>
-      bytes < bytesMax && this.tryView() && this.tryCover(bytes + PAGE_BYTES_MIN);
+      bytes < bytesMax && this.tryView() && this.#tryCover(bytes + PAGE_BYTES_MIN);
     for (let bytes = 0; bytes < VIEW_BYTES || mayGrow(bytes); ) {
       const { done, value } = await source.next();
       if (done === true) return { pieces };
@@ -179,43 +172,39 @@ export class ResponseMemory {
       this.#bytes = bytes;
     }
     this.#isStreamed = true;
-    // What it has borrowed for a whole response must not be kept at its client's pace, so it begins again.
-    if (this.#of.answers.bytes > 0) this.#of.answers.giveBack();
-    else if (this.tryView()) return { pieces, rest: source };
+    // What is kept for short responses must not be held at the pace of a long download, so it begins again.
+    if (!this.#hasLastSpare && this.tryView()) return { pieces, rest: source };
     throw this.lackOfView();
   }
 
   /** Ends the build. From now on, a client that reads nothing loses the response to one that waits. */
   beginSending(bytes: number): void {
-    if (USES.every((use) => this.#of[use].bytes === 0)) this.require(bytes);
+    if (USES.every((use) => this.#of[use].size === 0)) this.require(bytes);
     this.#isSending = true;
     this.count(bytes);
   }
 
   /** Charges what is unsent now, and frees the rest. `isReading`: a further page is being read. */
   count(unsentBytes: number, isReading = false): void {
-    const { answers, lists, spare, views } = this.#of;
+    const { records, responses, spare, views } = this.#of;
     const isUnread = this.#isSending && unsentBytes > 0;
     if (!isReading) this.#pageBytes = 0;
     this.#bytes = unsentBytes;
-    views.resize(views.bytes, isUnread);
-    let left = Math.max(0, unsentBytes + this.#pageBytes - views.bytes);
-    const held = [spare, lists, answers].filter(({ bytes }) => bytes > 0);
-    // An encoded page can be larger than what was reserved for it.
-    const payer = answers.bytes > 0 ? answers : (held[0] ?? (views.bytes > 0 ? lists : undefined));
-    for (const other of held.filter((each) => each !== payer)) {
-      other.resize(Math.min(other.bytes, left), isUnread);
-      left -= other.bytes;
+    views.resize(views.size, isUnread);
+    let left = Math.max(0, unsentBytes + this.#pageBytes - views.size * VIEW_BYTES);
+    for (const held of [records, responses]) {
+      held.resize(Math.min(held.size, left), isUnread);
+      left -= held.size;
     }
-    payer?.resize(left, isUnread);
+    // This takes the rest whatever its limit says: an encoded page can be larger than what was reserved for it.
+    spare.resize(left, isUnread);
   }
 
   /** After a shortage: frees what the build has had, and waits for what it lacked, or until `wake`. */
   async waitOutShortage(): Promise<void> {
-    const { bytes, use } = this.shortage as NonNullable<ResponseMemory["shortage"]>;
+    const { size, use } = this.shortage as NonNullable<ResponseMemory["shortage"]>;
     this.release(USES.indexOf(use));
-    await this.#of[use].hold(bytes, this.context.memoryWaitMs());
-    this.#noteExclusive();
+    await this.#of[use].hold(size, this.context.memoryWaitMs());
   }
 
   /** A request that waits for another's build holds nothing. */
@@ -231,27 +220,36 @@ export class ResponseMemory {
 
   /** `heir` still sends the same response, and pays for it before its memory is offered to others. */
   passTo(heir: ResponseMemory): void {
-    for (const use of USES) if (this.#of[use].bytes > 0) heir.#of[use].send(this.#of[use].bytes);
+    for (const use of USES) if (this.#of[use].size > 0) heir.#of[use].send(this.#of[use].size);
   }
 
-  /** Frees all but the first `kept` of the budgets. */
+  /** Frees all but the first `kept` of what it holds. */
   release(kept = 0): void {
     for (const release of this.#releases.splice(0)) release();
     for (const use of USES.slice(kept)) this.#of[use].giveBack();
-    this.#isExclusive &&= kept > 0;
-    [this.shortage, this.#lacksView] = [undefined, false];
+    [this.shortage, this.#lacksView, this.#hasLastSpare] = [undefined, false, false];
     this.#bytes = this.#pageBytes = 0;
   }
 
-  #require(use: Use, bytes: number): void {
-    if (this.#of[use].tryHold(bytes)) return;
-    this.shortage = { use, bytes };
-    throw SHORTAGE;
+  /**
+   * Makes what is reserved reach `bytes` with spare memory. Slow clients may hold that for minutes, so long responses
+   * get only its first half, and its last quarter is for short ones that a crowd shares.
+   */
+  #tryCover(bytes: number): boolean {
+    const { records, responses, spare, views } = this.#of;
+    const wanted = bytes - records.size - responses.size - views.size * VIEW_BYTES;
+    if (wanted <= spare.size) return true;
+    const part = wanted <= 2 * PAGE_BYTES ? 3 / 4 : 1 / 2;
+    if (wanted <= spare.max / 4 && spare.tryGrow(wanted - spare.size, part)) return true;
+    const isShort = this.isShared && !this.#isStreamed && bytes <= SHORT_LIST_BYTES;
+    if (!isShort || !spare.tryGrow(wanted - spare.size)) return false;
+    this.#hasLastSpare = true;
+    return true;
   }
 
-  #noteExclusive(): void {
-    if (this.#of.answers.bytes !== EXCLUSIVE_BYTES) return;
-    this.#isExclusive = true;
-    this.#of.answers.resize(Math.max(this.#bytes, PAGE_BYTES));
+  #require(use: Use, size: number): void {
+    if (this.#of[use].tryHold(size)) return;
+    this.shortage = { use, size };
+    throw SHORTAGE;
   }
 }

@@ -62,7 +62,7 @@ export class LargeMessages {
   }
 
   /** Call when the connection has taken the message. */
-  end(_bytes?: number): void {
+  end(): void {
     const sender = this.#sender;
     this.#sender = undefined;
     if (sender !== undefined) this.leave(sender);

@@ -21,7 +21,7 @@ const encode = (message: WatchMessage): Buffer =>
   Buffer.from((message.kind === "events" && message.events[0]?.key) || []);
 
 function bench(own: Partial<WatchOutlet> = {}) {
-  const budget = createBudgets(1_024 * 1_024, silentLogger).events;
+  const budget = createBudgets(1_024 * 1_024, silentLogger).user.events;
   const large = new LargeMessages(new Socket(), budget);
   const sent: { joined: JoinedMessages; taken: (() => void) | undefined }[] = [];
   const outlet: WatchOutlet = {

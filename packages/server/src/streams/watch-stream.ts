@@ -24,6 +24,10 @@ export interface WatchOutlet {
   readonly channel?: object;
   /** Whether it can't take `message` now. It then calls `resume` when it can. Default: never. */
   mustWait?(resume: () => void, message: WatchMessage): boolean;
+  /** Whether it has reserved the memory of its next message itself. The watch then waits until that is taken. Default: never. */
+  hasMemory?(): boolean;
+  /** How many bytes it holds for each byte that `encode` returns. Default 1. */
+  readonly growth?: number;
   /** Whether much is waiting for the client already. */
   isBusy(): boolean;
   /** Watches with the same function share what is joined. */
@@ -76,16 +80,18 @@ export class WatchStream implements WatchSink {
   tell(message: WatchMessage): SinkState {
     if (this.#mustWait(message)) return "declined";
     const bytes = this.#outlet.encode(message);
-    const isBusy = this.#outlet.isBusy();
-    const isFree = bytes.length <= (isBusy ? BUSY_FREE_BYTES : SMALL_MESSAGE_BYTES);
+    const hasMemory = this.#outlet.hasMemory?.() === true;
+    const isBusy = hasMemory || this.#outlet.isBusy();
+    const isFree = hasMemory || bytes.length <= (isBusy ? BUSY_FREE_BYTES : SMALL_MESSAGE_BYTES);
+    const heldBytes = bytes.length * (this.#outlet.growth ?? 1);
     // A connection that reads is busy too, with a crowd of watches. With spare memory, those need no turns.
     const mayBorrow = !isFree && bytes.length <= SMALL_MESSAGE_BYTES;
-    const borrowed = mayBorrow ? this.#large.borrow(bytes.length) : undefined;
+    const borrowed = mayBorrow ? this.#large.borrow(heldBytes) : undefined;
     if (!isFree && borrowed === undefined) {
-      if (!this.#large.begin(this, bytes.length)) return "declined";
+      if (!this.#large.begin(this, heldBytes)) return "declined";
       this.#meter?.sent(bytes.length);
       this.#outlet.send(message, bytes, () => {
-        this.#large.end(bytes.length);
+        this.#large.end();
         this.resume();
       });
       return "full";
@@ -109,7 +115,8 @@ export class WatchStream implements WatchSink {
     if (this.#mustWait(messages[0] as RevisionMessage)) return { count: 0, state: "declined" };
     const isBusy = outlet.isBusy();
     const freeBytes = isBusy ? BUSY_FREE_BYTES : SMALL_MESSAGE_BYTES;
-    const borrowed = wanted.bytes > freeBytes ? this.#large.borrow(wanted.bytes) : undefined;
+    const heldBytes = wanted.bytes * (outlet.growth ?? 1);
+    const borrowed = wanted.bytes > freeBytes ? this.#large.borrow(heldBytes) : undefined;
     const joined = borrowed === undefined ? wanted.upToBytes(freeBytes) : wanted;
     if (joined.pieces.length === 0) return undefined;
     this.#large.leave(this);

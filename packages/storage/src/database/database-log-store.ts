@@ -1,4 +1,4 @@
-import { assert } from "@caucus/base";
+import { assert, onMemoryShort } from "@caucus/base";
 import {
   type Entry,
   entriesBytes,
@@ -29,6 +29,7 @@ export class DatabaseLogStore implements LogStore {
   readonly #tail: LogTail;
   readonly #writer: LogWriter;
   readonly #cache: EntryCache;
+  readonly #stopShrinking = onMemoryShort(() => this.#cache.shrink());
   #writes = 0;
 
   /** `tail` must already cover all entries of the database. */
@@ -37,7 +38,7 @@ export class DatabaseLogStore implements LogStore {
     tail: LogTail,
     journal: Journal,
     generations: Generations,
-    cacheBytes: number,
+    cacheBytes: number | undefined,
   ) {
     this.#database = database;
     this.#tail = tail;
@@ -91,6 +92,7 @@ export class DatabaseLogStore implements LogStore {
   }
 
   close(done: () => void): void {
+    this.#stopShrinking();
     this.#writer.close(done);
   }
 

@@ -1,4 +1,4 @@
-import { assert, type Steps } from "@caucus/base";
+import { assert, onMemoryShort, type Steps } from "@caucus/base";
 import {
   type ChangeSet,
   heldBytes,
@@ -47,6 +47,10 @@ export class DatabaseStateStore implements StateStore {
   /** The generation that these belong to. */
   #known: number | undefined;
   readonly #snapshots: Set<DatabaseSnapshot> = new Set();
+  readonly #stopShrinking = onMemoryShort(() => {
+    this.#cache = new ReadCache();
+    this.#scans.shrink();
+  });
   #durableWrites = 0;
   /** The calls of `write` and `writeBehind` that the journal has not been given, and their size. */
   #gatheredWrites = 0;
@@ -244,6 +248,7 @@ export class DatabaseStateStore implements StateStore {
 
   /** Closes all open snapshots. Call this before the database is closed. */
   close(): void {
+    this.#stopShrinking();
     clearTimeout(this.#timer);
     this.#stored.release();
     for (const snapshot of [...this.#snapshots]) snapshot.close();

@@ -7,7 +7,7 @@
 import { randomBytes } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { CaucusError, MEMORY } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import { denialIn } from "@caucus/base/denied-access";
 import { makeDirectory, syncDirectory } from "@caucus/base/private-files";
 import type { MemberKey } from "@caucus/raft";
@@ -217,7 +217,7 @@ async function startStores(
     tail,
     writer,
     generations,
-    options.entryCacheBytes ?? MEMORY.logEntries,
+    options.entryCacheBytes,
   );
   const writes = new StateWrites(writer, generations);
   const stateStore = database.openState(writes, generations, () => space.reading.free.bytes);

@@ -1,5 +1,8 @@
-import { assert } from "@caucus/base";
-import { type Entry, entryBytes, type LogIndex } from "@caucus/raft";
+import { allowanceOf, assert } from "@caucus/base";
+import type { Entry, LogIndex } from "@caucus/raft";
+
+/** The objects of an entry and of its array. */
+const OBJECT_BYTES = 200;
 
 /**
  * Keeps the most recent log entries in memory: all that the database does not have yet, and as many
@@ -7,7 +10,7 @@ import { type Entry, entryBytes, type LogIndex } from "@caucus/raft";
  * from the database.
  */
 export class EntryCache {
-  readonly #bytesMax: number;
+  readonly #bytesMax: number | undefined;
   /** Entries with consecutive indexes; those before `#head` have been dropped. */
   #entries: (Entry | undefined)[] = [];
   #head = 0;
@@ -19,7 +22,8 @@ export class EntryCache {
    */
   #unwritten: { readonly first: LogIndex; readonly write: number }[] = [];
 
-  constructor(nextIndex: LogIndex, bytesMax: number) {
+  /** By default, it keeps to its allowance. */
+  constructor(nextIndex: LogIndex, bytesMax?: number) {
     this.#nextIndex = nextIndex;
     this.#bytesMax = bytesMax;
   }
@@ -49,8 +53,8 @@ export class EntryCache {
     this.#truncate(first.index);
     this.#unwritten.push({ first: first.index, write });
     for (const entry of entries) {
+      this.#bytes += heldBytes(entry, this.#entries.at(-1));
       this.#entries.push(entry);
-      this.#bytes += entryBytes(entry);
       this.#nextIndex += 1;
     }
   }
@@ -63,8 +67,13 @@ export class EntryCache {
     let done = 0;
     while ((this.#unwritten[done]?.write ?? Infinity) <= write) done += 1;
     this.#unwritten.splice(0, done);
+    this.shrink();
+  }
+
+  shrink(): void {
+    const bytesMax = this.#bytesMax ?? allowanceOf("logEntries");
     const keepFrom = this.#unwritten.reduce((low, { first }) => Math.min(low, first), Infinity);
-    while (this.#bytes > this.#bytesMax && this.first < Math.min(keepFrom, this.#nextIndex)) {
+    while (this.#bytes > bytesMax && this.first < Math.min(keepFrom, this.#nextIndex)) {
       this.#dropFirst();
     }
   }
@@ -92,14 +101,14 @@ export class EntryCache {
     }
     const kept = this.#head + from - this.first;
     for (let i = kept; i < this.#entries.length; i++) {
-      this.#bytes -= entryBytes(this.#entries[i] as Entry);
+      this.#bytes -= heldBytes(this.#entries[i] as Entry, this.#entries[i - 1]);
     }
     this.#entries.length = kept;
     this.#nextIndex = from;
   }
 
   #dropFirst(): void {
-    this.#bytes -= entryBytes(this.#entries[this.#head] as Entry);
+    this.#bytes -= heldBytes(this.#entries[this.#head] as Entry, this.#entries[this.#head + 1]);
     this.#entries[this.#head] = undefined;
     this.#head += 1;
     // Shift the array only occasionally, so that each removal stays cheap.
@@ -108,4 +117,9 @@ export class EntryCache {
       this.#head = 0;
     }
   }
+}
+
+/** Entries are cut from larger buffers, which they keep alive. Neighbours in the same one pay for it once. */
+function heldBytes({ data }: Entry, neighbour: Entry | undefined): number {
+  return OBJECT_BYTES + (data.buffer === neighbour?.data.buffer ? 0 : data.buffer.byteLength);
 }

@@ -6,12 +6,8 @@ import type { Encoded, Exchange } from "../../calls/exchange.ts";
 import { type CallContext, encode } from "../../calls/method.ts";
 import { WatchResponseSchema } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
-import { encodeEvents } from "./event-writer.ts";
 
-/**
- * The events of one revision are one message of about this size at most, unless the watch takes
- * fragments. With the part that is being added, it must fit into the share of one client.
- */
+/** The events of one revision are one message of about this size at most, unless the watch takes fragments. */
 export const JOINED_BYTES_MAX: number = 24 * 1_024 * 1_024;
 
 const CREATED: Uint8Array = encode(WatchResponseSchema, { created: true });
@@ -36,8 +32,8 @@ interface Parted {
   /** The parts that are kept until the last one, and their size. */
   readonly joined: Buffer[];
   bytes: number;
-  /** One for each of those parts, and perhaps one for the next. */
-  readonly reservations: Reservation[];
+  /** H267: it waits only before the first part, and then grows. One watch at a time does that. */
+  readonly reservation: Reservation;
   isWaiting?: boolean;
   /** What must wait for the last part. */
   readonly after: (() => void)[];
@@ -57,16 +53,13 @@ export class WatchWriter {
   /** Resolves when the client has made room for all answers so far, events aside. */
   taken: Promise<void> = Promise.resolve();
 
-  /**
-   * All streams share `joining`. If several joined parts at once, they could use up the memory before
-   * any had its last part.
-   */
+  /** All streams share `joining`, so that only one revision at a time grows beyond the budget. */
   constructor(
     parts: ServiceParts,
     { caller, exchange }: CallContext,
     joining: Semaphore<OpenWatch>,
   ) {
-    this.#budget = parts.server.budgets.of[standingOf(caller)].events;
+    this.#budget = parts.server.budgets[standingOf(caller)].events;
     this.#parts = parts;
     this.#exchange = exchange;
     this.#joining = joining;
@@ -82,12 +75,19 @@ export class WatchWriter {
     if (message.kind !== "events" || message.isLast)
       return this.#parted?.watch !== watch && this.defers(resume);
     if (!this.#parting.acquire(watch, resume)) return true;
-    this.#parted ??= { watch, joined: [], bytes: 0, reservations: [], after: [] };
+    const reservation =
+      this.#parted?.reservation ?? new Reservation(this.#budget, this.#exchange.socket);
+    this.#parted ??= { watch, joined: [], bytes: 0, reservation, after: [] };
     if (watch.takesFragments) return false;
     // A client that does not read must not have the turn that all others wait for.
     if (this.#unread > 0) this.#afterUnread = resume;
     if (this.#unread > 0 || !this.#joining.acquire(watch, resume)) return true;
-    return this.#lacksMemory(this.#parted, encodeEvents(message).length, resume);
+    return this.#lacksMemory(this.#parted, resume);
+  }
+
+  /** Whether the watch is joining a revision, whose memory it has. */
+  isJoining(watch: OpenWatch): boolean {
+    return this.#parted?.watch === watch && this.#parted.reservation.size > 0;
   }
 
   send(answer: MessageInitShape<typeof WatchResponseSchema>): void {
@@ -119,9 +119,10 @@ export class WatchWriter {
     }
     const head = [this.#parts.member.encodedHeader(revision), watch.encodedId];
     if (!isLast) head.push(FRAGMENT);
-    const { bytes = 0, joined = [], reservations = [] } = parted ?? {};
-    for (const [at, { length }] of joined.entries()) reservations[at]?.send(length);
-    const read = taken !== undefined || bytes > 0 ? this.#whenRead(reservations, taken) : undefined;
+    const { bytes = 0, joined = [], reservation } = parted ?? {};
+    const kept = bytes > 0 ? reservation : undefined;
+    kept?.send((bytes + events.length) * this.#exchange.growth);
+    const read = taken !== undefined || bytes > 0 ? this.#whenRead(kept, taken) : undefined;
     this.#exchange.send(WatchResponseSchema, [...head, ...joined, events], read);
     if (isLast) this.#goOn(watch);
     return true;
@@ -129,7 +130,7 @@ export class WatchWriter {
 
   /** Call this when a watch ends, or waits for something else than this writer. */
   abandon(watch: OpenWatch): void {
-    if (this.#parted?.watch === watch) for (const each of this.#parted.reservations) each.close();
+    if (this.#parted?.watch === watch) this.#parted.reservation.close();
     this.#goOn(watch);
   }
 
@@ -148,13 +149,14 @@ export class WatchWriter {
     if (parted.bytes + events.length > JOINED_BYTES_MAX) return false;
     parted.joined.push(events);
     parted.bytes += events.length;
+    parted.reservation.resize(Math.max(parted.reservation.size, parted.bytes));
     return true;
   }
 
-  #whenRead(kept: readonly Reservation[], taken: (() => void) | undefined): () => void {
+  #whenRead(kept: Reservation | undefined, taken: (() => void) | undefined): () => void {
     this.#unread++;
     return () => {
-      for (const each of kept) each.close();
+      kept?.close();
       taken?.();
       if (--this.#unread > 0) return;
       this.#afterUnread?.();
@@ -162,11 +164,10 @@ export class WatchWriter {
     };
   }
 
-  #lacksMemory(parted: Parted, bytes: number, resume: () => void): boolean {
+  #lacksMemory(parted: Parted, resume: () => void): boolean {
     if (parted.isWaiting === true) return true;
-    const { joined, reservations } = parted;
-    reservations[joined.length] ??= new Reservation(this.#budget, this.#exchange.socket);
-    const held = reservations[joined.length]?.hold(bytes);
+    // This size takes the pool of the largest messages, so it holds up no ordinary event.
+    const held = parted.reservation.hold(this.#budget.max / 4 + 1);
     const goOn = (): void => {
       parted.isWaiting = false;
       resume();

@@ -187,6 +187,8 @@ class Watches {
     return {
       context: this.#call.context,
       channel: exchange,
+      growth: exchange.growth,
+      hasMemory: () => this.#writer.isJoining(watch),
       isBusy: () => exchange.isBusy,
       mustWait: (resume, message) =>
         hasFailed || !exchange.isOpen || this.#mustWait(watch, message, resume),

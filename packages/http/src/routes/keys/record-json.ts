@@ -4,6 +4,10 @@ import type { ListEntryBody, RecordBody, StoredBody, TxnRecordBody } from "@cauc
 import type { KeyEntry, KeyRecord } from "@caucus/node";
 import { type RowFormat, textRows } from "@caucus/node/page-format";
 
+/** JSON has six bytes for a control character. */
+const JSON_GROWTH = 6;
+const SLICE_LENGTH: number = 16 * 1_024;
+
 /** Bytes in a form that JSON can hold: text if they are valid UTF-8, else base64. */
 export interface TextOrBase64 {
   readonly value: string;
@@ -49,12 +53,14 @@ export function storedBody(key: string, record: KeyRecord): StoredBody {
 export const JSON_ITEMS: RowFormat = {
   module: import.meta.url,
   name: "JSON_ITEMS",
+  growth: JSON_GROWTH,
   run: (entries) => textRows(entries.map((entry) => `,${JSON.stringify(entryBody(entry))}`)),
 };
 
 export const JSON_LINES: RowFormat = {
   module: import.meta.url,
   name: "JSON_LINES",
+  growth: JSON_GROWTH,
   run: (entries) => textRows(entries.map((entry) => `${JSON.stringify(entryBody(entry))}\n`)),
 };
 
@@ -62,14 +68,38 @@ export const JSON_LINES: RowFormat = {
 export const TXN_RECORDS: RowFormat = {
   module: import.meta.url,
   name: "TXN_RECORDS",
+  growth: JSON_GROWTH,
   run: (entries) => textRows(entries.map((entry) => `,${JSON.stringify(txnRecord(entry, true))}`)),
 };
 
 export const TXN_KEYS: RowFormat = {
   module: import.meta.url,
   name: "TXN_KEYS",
+  growth: JSON_GROWTH,
   run: (entries) => textRows(entries.map((entry) => `,${JSON.stringify(txnRecord(entry, false))}`)),
 };
+
+/** The same records as the items of an array, in pieces. A large value is escaped slice by slice. */
+export function* txnItems(entries: readonly KeyEntry[], hasValues: boolean): Generator<Buffer> {
+  let text = "";
+  for (const [place, entry] of entries.entries()) {
+    const body = txnRecord(entry, hasValues);
+    const { value = "" } = body;
+    text += place > 0 ? "," : "";
+    if (value.length <= SLICE_LENGTH) text += JSON.stringify(body);
+    else {
+      yield Buffer.from(`${text}{"value":"`);
+      // Half of a surrogate pair is escaped, and a parser joins it to the other half.
+      for (let at = 0; at < value.length; at += SLICE_LENGTH)
+        yield Buffer.from(JSON.stringify(value.slice(at, at + SLICE_LENGTH)).slice(1, -1));
+      text = `",${JSON.stringify({ ...body, value: undefined }).slice(1)}`;
+    }
+    if (text.length < SLICE_LENGTH) continue;
+    yield Buffer.from(text);
+    text = "";
+  }
+  yield Buffer.from(text);
+}
 
 function txnRecord({ key, record }: KeyEntry, hasValue: boolean): TxnRecordBody {
   const { encoding, value } = textOrBase64(key);

@@ -3,12 +3,12 @@
 import { closeSessionSchema, openSessionSchema, type TxnBody, txnSchema } from "@caucus/api";
 import { assert } from "@caucus/base";
 import { SESSION_TTL_MS, SESSION_WINDOW, type Txn } from "@caucus/node";
-import { plain, positiveInteger } from "@caucus/server/http";
+import { plain, positiveInteger, sendPieces } from "@caucus/server/http";
 import type { RouteContext } from "../../route-context.ts";
 import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { toTransact } from "./transaction-input.ts";
-import { answerOfTransact, formOf } from "./transaction-output.ts";
+import { answerOfTransact, formOf, heldBytesOf } from "./transaction-output.ts";
 
 export function registerTransactionRoutes(app: TypedApp, context: RouteContext): void {
   const { config } = context;
@@ -24,7 +24,8 @@ export function registerTransactionRoutes(app: TypedApp, context: RouteContext):
       request.context.key = firstKeyOf(command);
       const options = Object.assign(writeOptions(request, config), { formOf });
       const result = await request.caller.keyValues.transact(command, options);
-      return reply.type("application/json; charset=utf-8").send(answerOfTransact(result) as never);
+      reply.type("application/json; charset=utf-8");
+      return sendPieces(reply as never, answerOfTransact(result), heldBytesOf(result.results)) as never;
     },
   );
   app.post("/api/sessions", plain("credential", openSessionSchema), async (request) => {

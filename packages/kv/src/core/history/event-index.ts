@@ -4,7 +4,7 @@
  * the history leaves its keys in memory for those that follow (docs/design/watches.md).
  */
 
-import { END_TEXT, latin1, MEMORY, partitionPoint } from "@caucus/base";
+import { allowanceOf, END_TEXT, latin1, partitionPoint } from "@caucus/base";
 import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
@@ -108,13 +108,14 @@ export class EventIndex {
     this.#segments.splice(this.#placeOf(from), 0, segment);
     this.#made.push(segment);
     this.#bytes += segment.bytes;
-    this.#forget();
+    this.shrink();
     return segment;
   }
 
-  #forget(): void {
+  /** Drops what is compacted, and the oldest segments beyond its limit. */
+  shrink(): void {
     const { compactedRevision } = readCounters(this.#state).history;
-    const { bytesMax = MEMORY.eventIndex } = this.#limits;
+    const { bytesMax = allowanceOf("eventIndex") } = this.#limits;
     for (let oldest = this.#made[0]; oldest !== undefined; oldest = this.#made[0]) {
       if (this.#bytes <= bytesMax && oldest.to.revision >= compactedRevision) return;
       this.#made.shift();

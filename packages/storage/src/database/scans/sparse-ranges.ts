@@ -4,7 +4,7 @@
  * RocksDB. So the keys that are left are remembered, and read one by one. Forgetting a range costs only
  * time. Keys are text, as in the overlay.
  */
-import { lowerBound } from "@caucus/base";
+import { allowanceOf, lowerBound } from "@caucus/base";
 
 export interface SparseRange {
   readonly from: string;
@@ -28,9 +28,10 @@ export interface Piece {
   readonly keys: readonly string[] | undefined;
 }
 
-/** Together, the keys of all ranges take at most 16 MiB. */
 const RANGES_MAX = 256;
 const RANGE_BYTES_MAX: number = 64 * 1_024;
+/** A range that grows has the total checked this often. */
+const SHRINK_EVERY_KEYS = 64;
 const KEY_OVERHEAD_BYTES = 32;
 
 export class SparseRanges {
@@ -76,6 +77,7 @@ export class SparseRanges {
     else range.keys.splice(at, 1);
     range.bytes += (exists ? 1 : -1) * (KEY_OVERHEAD_BYTES + key.length);
     if (range.bytes > RANGE_BYTES_MAX) this.#replace(place, 1, [range]);
+    else if (exists && range.keys.length % SHRINK_EVERY_KEYS === 0) this.shrink();
   }
 
   /** The place of the first range that ends after `key`. */
@@ -90,7 +92,13 @@ export class SparseRanges {
     });
     this.#ranges.splice(place, count, ...kept);
     this.#ends.splice(place, count, ...kept.map(({ to }) => to));
-    if (this.#ranges.length <= RANGES_MAX) return;
+    this.shrink();
+  }
+
+  /** Forgets the least useful ranges beyond its limits. Scans then find the same keys, only later. */
+  shrink(): void {
+    const bytes = this.#ranges.reduce((sum, range) => sum + range.bytes, 0);
+    if (this.#ranges.length <= RANGES_MAX && bytes <= allowanceOf("sparseRanges")) return;
     const priorities = this.#ranges.map(({ priority }) => priority);
     this.#floor = Math.min(...priorities);
     this.#replace(priorities.indexOf(this.#floor), 1, []);

@@ -64,6 +64,10 @@ export class StateScans {
     this.#sparse.update(key, true);
   }
 
+  shrink(): void {
+    this.#sparse.shrink();
+  }
+
   emptied(ranges: readonly SparseRange[]): void {
     this.#isExpecting = false;
     for (const range of ranges) this.#sparse.add(range);

@@ -1,3 +1,4 @@
+import { EventEmitter } from "node:events";
 import { ByteBudget, guarded, type Logger, noteLargeMessage } from "@caucus/base";
 import { clientNetwork } from "../limits/client-network.ts";
 import { type Channel, ReadProgress } from "./read-progress.ts";
@@ -7,22 +8,19 @@ const LOG_EVERY_MS = 10_000;
 /** Smaller messages leave too little garbage for the guard to collect it. */
 const LARGE_BYTES: number = 32 * 1_024;
 
-export interface MemoryBudgetOptions {
-  /** What the memory is for, as named in messages: `large requests`. */
+export interface SemaphoreOptions {
+  /** What it admits, as named in messages: `large requests`. */
   readonly of: string;
+  /** For all clients together, and for one. While nothing else is held, a single holder may exceed either. */
+  readonly max: number;
+  readonly clientMax: number;
+  /** It then counts things that each take about so much memory. Default: it counts bytes. */
+  readonly bytesEach?: number;
   /**
-   * Limit for all clients together. While nothing else is held, a single answer or body may exceed
-   * it; the same applies to the limit for one client.
-   */
-  readonly bytesMax: number;
-  readonly clientBytesMax: number;
-  /**
-   * A connection that has read nothing for this long is closed when others need the memory, once it has
+   * A connection that has read nothing for this long is closed when others need what it holds, once it has
    * had time to read what the system has accepted. Default: never.
    */
   readonly idleMsMax?: number;
-  /** Whether all sizes share one pool. */
-  readonly hasOnePool?: boolean;
   /** H260: whether the total shrinks while the process is near its limit. */
   readonly isGuarded?: boolean;
   readonly logger: Logger;
@@ -30,36 +28,34 @@ export interface MemoryBudgetOptions {
   readonly nowMs: () => number;
 }
 
+type Limit = "client" | "total";
+
 interface Waiter {
-  readonly bytes: number;
-  /** Called when the bytes fit, or the connection has closed. It may only `add` them. */
+  readonly size: number;
+  /** Called when its size fits, or the connection has closed. It may only `add` that. */
   grant(): void;
 }
 
 interface Connection {
   readonly client: string;
-  bytes: number;
+  held: number;
   readonly progress: ReadProgress;
   readonly waiters: Set<Waiter>;
 }
 
-interface Limit {
-  /** Undefined for the limit of all clients together. */
-  readonly client: string | undefined;
-  readonly text: string;
-}
-
 /**
- * Memory with a limit in total and one for each client. It is counted per connection, and whatever a
+ * A weighted semaphore with a limit in total and one for each client, whose clients take turns. Whatever a
  * connection still holds is freed when it closes. That covers pipelined answers whose turn never came:
  * Node emits no event for them.
  */
-export class MemoryPool {
-  bytes = 0;
+export class FairSemaphore {
+  held = 0;
   waiting = 0;
   refused = 0;
+  /** How many connections were closed because others needed what they held. */
   ended = 0;
-  readonly #options: MemoryBudgetOptions;
+  readonly max: number;
+  readonly #options: SemaphoreOptions;
   readonly #connections = new Map<Channel, Connection>();
   readonly #clients = new Map<string, number>();
   /** The part that waits for a client to read. The rest waits for this node, which is no client's fault. */
@@ -71,59 +67,59 @@ export class MemoryPool {
   #nextLook: NodeJS.Timeout | undefined;
   #nextLogMs: number = Number.NEGATIVE_INFINITY;
 
-  constructor(options: MemoryBudgetOptions) {
+  constructor(options: SemaphoreOptions) {
+    this.max = options.max;
     this.#options = options;
     this.#unread = new ByteBudget(options.nowMs);
   }
 
-  /** Closes idle connections if that helps. Returns the limit that `bytes` more would still exceed. */
-  limitFor(socket: Channel, bytes: number): Limit | undefined {
-    if (socket.destroyed) return undefined;
-    const { client } = this.#connectionOf(socket);
-    let limit = this.#limitReached(client, bytes);
-    while (limit !== undefined && this.#endIdlest(limit)) limit = this.#limitReached(client, bytes);
-    return limit;
+  get bytes(): number {
+    return this.held * (this.#options.bytesEach ?? 1);
   }
 
-  /** Whether `bytes` fit now, without overtaking a waiter. */
-  hasRoom(socket: Channel, bytes: number): boolean {
+  /** Unlike a budget, it has no classes of sizes. */
+  poolFor(): FairSemaphore {
+    return this;
+  }
+
+  /** Whether `size` fits now into that `part` of the total, without overtaking a waiter. */
+  hasRoom(socket: Channel, size: number, part = 1): boolean {
     if (socket.destroyed) return true;
     const isBehind = this.#isFull || this.#turns.has(this.#connectionOf(socket).client);
-    return !isBehind && this.limitFor(socket, bytes) === undefined;
+    return !isBehind && this.#makeRoom(socket, size, part) === undefined;
   }
 
-  /** Whether `bytes` more would leave half of each limit free. */
-  canLend({ remoteAddress }: Channel, bytes: number): boolean {
-    const { clientBytesMax } = this.#options;
+  /** Whether `size` more would leave half of each limit free. */
+  canLend({ remoteAddress }: Channel, size: number): boolean {
     const ofClient = this.#clients.get(clientNetwork(remoteAddress)) ?? 0;
     return (
       this.waiting === 0 &&
-      this.bytes + bytes <= this.#bytesMax / 2 &&
-      ofClient + bytes <= clientBytesMax / 2
+      this.held + size <= this.#maxNow / 2 &&
+      ofClient + size <= this.#options.clientMax / 2
     );
   }
 
   /** Counts and logs a refusal, and returns its limit as text. */
-  refuse(socket: Channel, bytes: number): string {
+  refuse(socket: Channel, size: number): string {
     const client = clientNetwork(socket.remoteAddress);
-    const { text } = this.#limitReached(client, bytes) ?? this.#total();
+    const text = this.#describe(this.#limitReached(client, size, 1) ?? "total");
     this.refused++;
     this.#warn(`there is no room for ${this.#options.of}`, client, text);
     return text;
   }
 
   /** Changes what a connection holds, and the unread part of that, whatever the limits say. */
-  add(socket: Channel, bytes: number, unreadBytes: number): void {
+  add(socket: Channel, size: number, unreadSize: number): void {
     // Its `close` frees everything.
     if (socket.destroyed) return;
     const connection = this.#connectionOf(socket);
     const unread = this.#unread.bytesOf(socket);
-    const hasProgressed = unreadBytes < 0 || (bytes === 0 && unreadBytes === 0);
+    const hasProgressed = unreadSize < 0 || (size === 0 && unreadSize === 0);
     if (hasProgressed || unread === 0) connection.progress.look(this.#options.nowMs());
-    this.#unread.set(socket, unread + unreadBytes, hasProgressed);
-    this.#count(connection, bytes);
-    if (bytes > LARGE_BYTES) noteLargeMessage();
-    if (bytes < 0) this.#serve();
+    this.#unread.set(socket, unread + unreadSize, hasProgressed);
+    this.#count(connection, size);
+    if (size * (this.#options.bytesEach ?? 1) > LARGE_BYTES) noteLargeMessage();
+    if (size < 0) this.#serve();
     else this.#lookLater();
   }
 
@@ -141,11 +137,6 @@ export class MemoryPool {
     };
   }
 
-  /** Call this when a connection has closed. */
-  forget(socket: Channel): void {
-    if (this.#drop(socket)) this.#serve();
-  }
-
   #serve(): void {
     this.#isFull = false;
     // Whoever has had a turn is added again, and so comes last in this same loop.
@@ -153,8 +144,8 @@ export class MemoryPool {
       const socket = sockets.values().next().value as Channel;
       const { waiters = new Set<Waiter>() } = this.#connections.get(socket) ?? {};
       const [waiter] = waiters;
-      const limit = waiter && this.limitFor(socket, waiter.bytes);
-      this.#isFull = limit !== undefined && limit.client === undefined;
+      const limit = waiter && this.#makeRoom(socket, waiter.size, 1);
+      this.#isFull = limit === "total";
       if (this.#isFull) break;
       if (limit !== undefined) continue;
       if (waiter !== undefined && waiters.delete(waiter)) {
@@ -184,43 +175,54 @@ export class MemoryPool {
     }, idleMsMax / 10).unref();
   }
 
-  #limitReached(client: string, bytes: number): Limit | undefined {
-    const { clientBytesMax, of } = this.#options;
+  /** Closes idle connections if that helps. Returns the limit that `size` more would still exceed. */
+  #makeRoom(socket: Channel, size: number, part: number): Limit | undefined {
+    if (socket.destroyed) return undefined;
+    const { client } = this.#connectionOf(socket);
+    let limit = this.#limitReached(client, size, part);
+    while (limit !== undefined && this.#endIdlest(client, limit))
+      limit = this.#limitReached(client, size, part);
+    return limit;
+  }
+
+  #limitReached(client: string, size: number, part: number): Limit | undefined {
     const ofClient = this.#clients.get(client) ?? 0;
-    if (ofClient > 0 && ofClient + bytes > clientBytesMax) {
-      return { client, text: `${of} can use at most ${clientBytesMax} bytes per client` };
-    }
-    return this.bytes === 0 || this.bytes + bytes <= this.#bytesMax ? undefined : this.#total();
+    if (ofClient > 0 && ofClient + size > this.#options.clientMax) return "client";
+    return this.held === 0 || this.held + size <= part * this.#maxNow ? undefined : "total";
   }
 
-  get #bytesMax(): number {
-    const { bytesMax, isGuarded } = this.#options;
-    return isGuarded === true ? guarded(bytesMax) : bytesMax;
+  get #maxNow(): number {
+    return this.#options.isGuarded === true ? guarded(this.max) : this.max;
   }
 
-  #total(): Limit {
-    const { bytesMax, of } = this.#options;
-    const why = this.#bytesMax < bytesMax ? " while the node is near its limit of memory_mb" : "";
-    const most = this.#bytesMax === 0 ? "one message's memory" : `${this.#bytesMax} bytes`;
-    return { client: undefined, text: `${of} can use at most ${most} in total${why}` };
+  #describe(limit: Limit): string {
+    const { bytesEach, clientMax, of } = this.#options;
+    const most = (max: number): string =>
+      bytesEach === undefined
+        ? `${of} can use at most ${max > 0 ? `${max} bytes` : "one message's memory"}`
+        : `there can be at most ${Math.max(1, Math.floor(max))} ${of}`;
+    if (limit === "client") return `${most(clientMax)} per client`;
+    const why = this.#maxNow < this.max ? " while the node is near its limit of memory_mb" : "";
+    return `${most(this.#maxNow)} in total${why}`;
   }
 
   /**
    * Of the connections that count towards the limit, closes the one that has read nothing for the
    * longest time. Returns false if none has been idle for long enough.
    */
-  #endIdlest({ client, text }: Limit): boolean {
+  #endIdlest(client: string, limit: Limit): boolean {
     const { idleMsMax = Number.POSITIVE_INFINITY } = this.#options;
     const nowMs = this.#options.nowMs();
     for (const socket of this.#unread.stalled(idleMsMax)) {
       const connection = this.#connectionOf(socket);
-      if (client !== undefined && client !== connection.client) continue;
+      if (limit === "client" && client !== connection.client) continue;
       if (connection.progress.look(nowMs)) this.add(socket, 0, 0);
       if (connection.progress.mayBeReading(nowMs)) continue;
+      this.ended++;
+      const message = "closed a connection because its client reads nothing";
+      this.#warn(message, connection.client, this.#describe(limit));
       socket.destroy();
       this.#drop(socket);
-      this.ended++;
-      this.#warn("closed a connection because its client reads nothing", connection.client, text);
       return true;
     }
     return false;
@@ -231,8 +233,10 @@ export class MemoryPool {
     if (known !== undefined) return known;
     const client = clientNetwork(socket.remoteAddress);
     const progress = new ReadProgress(socket);
-    const connection = { client, bytes: 0, progress, waiters: new Set<Waiter>() };
+    const connection = { client, held: 0, progress, waiters: new Set<Waiter>() };
     this.#connections.set(socket, connection);
+    if (socket instanceof EventEmitter) socket.setMaxListeners(socket.getMaxListeners() + 1);
+    socket.once("close", () => this.#drop(socket) && this.#serve());
     return connection;
   }
 
@@ -241,7 +245,7 @@ export class MemoryPool {
     if (connection === undefined) return false;
     this.#connections.delete(socket);
     this.#unread.set(socket, 0, false);
-    this.#count(connection, -connection.bytes);
+    this.#count(connection, -connection.held);
     const waiters = [...connection.waiters];
     connection.waiters.clear();
     this.waiting -= waiters.length;
@@ -249,10 +253,10 @@ export class MemoryPool {
     return true;
   }
 
-  #count(connection: Connection, bytes: number): void {
-    const ofClient = (this.#clients.get(connection.client) ?? 0) + bytes;
-    connection.bytes += bytes;
-    this.bytes += bytes;
+  #count(connection: Connection, size: number): void {
+    const ofClient = (this.#clients.get(connection.client) ?? 0) + size;
+    connection.held += size;
+    this.held += size;
     if (ofClient > 0) this.#clients.set(connection.client, ofClient);
     else this.#clients.delete(connection.client);
   }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Ceiling, setMemoryShare } from "./memory-pressure.ts";
+import { Ceiling } from "./memory-limits.ts";
+import { setMemoryShare } from "./memory-pressure.ts";
 import { memorySizes, setMemory } from "./memory-sizes.ts";
 
 test("H261: the fuller a node, the less it grants, but what was open may come again", (t) => {
