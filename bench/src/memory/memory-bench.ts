@@ -20,6 +20,7 @@ import { type Stage, withStage } from "./stage.ts";
 
 const OPTIONS = {
   "memory-mb": { type: "string", default: `${MEMORY_MB_MIN.member}` },
+  "ballast-mb": { type: "string" },
   seed: { type: "string" },
   mixes: { type: "string", default: "6" },
   seconds: { type: "string", default: "15" },
@@ -49,7 +50,10 @@ export async function benchMemory(args: readonly string[]): Promise<void> {
     values.loads?.map((given) => readRows(ALL, given, "--loads")) ??
     drawMixes(new Draw(seed), readCount("--mixes", values.mixes, 1_000));
   console.log(`seed ${seed}, ${memoryMb} MB, ${MEMORY_MB_MIN.agent} for the agent\n`);
-  const options = { memoryMb, hasSecret: values.secret, storage: values.storage };
+  const ballastMb = values["ballast-mb"]
+    ? readCount("--ballast-mb", values["ballast-mb"], memoryMb)
+    : 0;
+  const options = { ballastMb, memoryMb, hasSecret: values.secret, storage: values.storage };
   const run = (checkout?: string): Promise<void> =>
     withStage({ ...options, program: programIn(checkout) }, (stage) =>
       measure(stage, { mixes, seed, memoryMb, seconds }),

@@ -1,4 +1,8 @@
 /** One member with its etcd port, and an agent with the least memory. */
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { MEMORY_MB_MIN } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { ask, type NodeProcess, RegistryCluster } from "@caucus/cli/testing";
@@ -14,6 +18,8 @@ export interface StageOptions {
   readonly storage: string;
   /** The script that the nodes run. */
   readonly program: string;
+  /** What the member holds for good, as it would for a large registry. Default: nothing. */
+  readonly ballastMb?: number;
 }
 
 export interface Stage {
@@ -24,12 +30,16 @@ export interface Stage {
 }
 
 export async function withStage(
-  { hasSecret, memoryMb, program, storage }: StageOptions,
+  { ballastMb = 0, hasSecret, memoryMb, program, storage }: StageOptions,
   body: (stage: Stage) => Promise<void>,
 ): Promise<void> {
   const [etcdPort = 0] = await freePorts(1);
+  using folder = mkdtempDisposableSync(join(tmpdir(), "caucus-ballast-"));
+  const laden = join(folder.path, "caucus.mjs");
+  const ballast = `globalThis.ballast = Buffer.alloc(${ballastMb}e6, 1);`;
+  writeFileSync(laden, `${ballast} await import("${pathToFileURL(program)}");`);
   await using cluster = await RegistryCluster.start({
-    program,
+    program: ballastMb > 0 ? laden : program,
     flags: [`--memory-mb=${memoryMb}`, `--storage=${storage}`],
     formedBy: () => ["--bootstrap", "--gossip-look-ms=0", `--etcd-addr=127.0.0.1:${etcdPort}`],
     ...(hasSecret && { secret: createSecret() }),
