@@ -1,3 +1,4 @@
+/** Writes the manual's page of the sizes in memory. */
 import {
   FULL_MEMORY_MB,
   MEMORY_MB_MIN,

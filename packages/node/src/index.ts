@@ -216,6 +216,7 @@ export {
   RETRY_FOR_HEADER,
   TRY_ANOTHER_HEADER,
 } from "./requests/agent-headers.ts";
+export { ENTRY_BYTES } from "./requests/result-size.ts";
 export { WriteRouter } from "./requests/write-router.ts";
 export { OneAtATime } from "./runtime/one-at-a-time.ts";
 export {
@@ -233,4 +234,3 @@ export {
 } from "./runtime/page-format.ts";
 export { Readers, runInPlace } from "./runtime/readers.ts";
 export { WatchHub } from "./watch/watch-hub.ts";
-export { ENTRY_BYTES } from "./requests/result-size.ts";

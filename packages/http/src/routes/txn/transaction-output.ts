@@ -1,5 +1,12 @@
 /** Turns the result of a transaction into the answer of `POST /api/txn`, a `TxnAnswerBody`. */
-import { ENTRY_BYTES, type GetKeys, type OperationResult, type RangeForm, type RowResult, type TransactResult } from "@caucus/node";
+import {
+  ENTRY_BYTES,
+  type GetKeys,
+  type OperationResult,
+  type RangeForm,
+  type RowResult,
+  type TransactResult,
+} from "@caucus/node";
 import { withoutFirstComma } from "@caucus/node/page-format";
 import { TXN_KEYS, TXN_RECORDS, txnItems } from "../keys/record-json.ts";
 
@@ -24,7 +31,8 @@ export function heldBytesOf(results: readonly OperationResult[]): number {
     else {
       const { entries, rows = [] } = recordsOf(each);
       for (const { length } of rows) bytes += length;
-      for (const { key, record } of entries) bytes += ENTRY_BYTES + key.length + record.value.length;
+      for (const { key, record } of entries)
+        bytes += ENTRY_BYTES + key.length + record.value.length;
     }
   }
   return bytes;
@@ -35,7 +43,9 @@ function* piecesOf(results: readonly OperationResult[]): Generator<Uint8Array> {
     const comma = at > 0 ? "," : "";
     if (each.kind === "transact") {
       const txn = `{"succeeded":${each.succeeded},"results":[`;
-      yield Buffer.from(`${comma}{"op":"txn","count":${each.results.length},"records":[],"txn":${txn}`);
+      yield Buffer.from(
+        `${comma}{"op":"txn","count":${each.results.length},"records":[],"txn":${txn}`,
+      );
       yield* piecesOf(each.results);
       yield Buffer.from("]}}");
       continue;
@@ -43,7 +53,9 @@ function* piecesOf(results: readonly OperationResult[]): Generator<Uint8Array> {
     const { entries, rows } = recordsOf(each);
     const count = each.kind === "put" ? 1 : each.count;
     yield Buffer.from(`${comma}{"op":"${each.kind}","count":${count},"records":[`);
-    yield* rows ? withoutFirstComma(rows) : txnItems(entries, each.kind !== "get" || each.hasValues);
+    yield* rows
+      ? withoutFirstComma(rows)
+      : txnItems(entries, each.kind !== "get" || each.hasValues);
     yield Buffer.from("]}");
   }
 }

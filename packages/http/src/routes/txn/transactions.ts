@@ -25,7 +25,11 @@ export function registerTransactionRoutes(app: TypedApp, context: RouteContext):
       const options = Object.assign(writeOptions(request, config), { formOf });
       const result = await request.caller.keyValues.transact(command, options);
       reply.type("application/json; charset=utf-8");
-      return sendPieces(reply as never, answerOfTransact(result), heldBytesOf(result.results)) as never;
+      return sendPieces(
+        reply as never,
+        answerOfTransact(result),
+        heldBytesOf(result.results),
+      ) as never;
     },
   );
   app.post("/api/sessions", plain("credential", openSessionSchema), async (request) => {
