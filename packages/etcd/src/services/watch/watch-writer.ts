@@ -121,6 +121,7 @@ export class WatchWriter {
     if (!isLast) head.push(FRAGMENT);
     const { bytes = 0, joined = [], reservation } = parted ?? {};
     const kept = bytes > 0 ? reservation : undefined;
+    if (isLast && kept === undefined) reservation?.close();
     kept?.send((bytes + events.length) * this.#exchange.growth);
     const read = taken !== undefined || bytes > 0 ? this.#whenRead(kept, taken) : undefined;
     this.#exchange.send(WatchResponseSchema, [...head, ...joined, events], read);
