@@ -151,6 +151,12 @@ async function servesAgents({ app, ask, cluster, demand, ofApp, status }: Settin
   await eventually("the member refuses the open agent", async () =>
     assert.match((await ask(`${open}/v1/kv/a`)).text, /needs --client-cert-auth itself/),
   );
+  const plain = await cluster.addAgent("plain", ["--plain-http-networks=172.17.0.0/16"]);
+  await eventually("the member refuses an agent with plain networks", async () => {
+    const answer = await fetch(`http://${plain.apiAddress}/v1/kv/a`);
+    assert.match(await answer.text(), /none may have --plain-http-networks/);
+  });
+  assert.equal((await fetch(`http://${plain.apiAddress}/v1/catalog/nodes`)).ok, false);
 }
 
 async function endsWithSecret({ ca, cluster, member, secret }: Setting) {

@@ -295,3 +295,11 @@ describe("a bad configuration file", () => {
     assert.deepEqual(readConfigText(file), { kind: "text", text: "id = 1" });
   });
 });
+
+it("takes several addresses as one string or as an array, and names a wrong one", () => {
+  for (const value of ['"eth0:1, [::1]:1"', '["eth0:1", "[::1]:1", "eth0:1"]'])
+    assert.equal(valuesOf(`listen = ${value}`).listen, "eth0:1,[::1]:1");
+  assert.match(messageOf('dns_addr = ["a:1", "10.0.0.0/33:1"]'), /, not "10.0.0.0\/33:1"/);
+  for (const wrong of ["listen = []", "listen = [1]", 'listen = "a:1,"', 'rpc_addr = "a:1,b:1"'])
+    assert.match(messageOf(wrong), /must be .*host:port/);
+});

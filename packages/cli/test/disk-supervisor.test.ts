@@ -15,10 +15,12 @@ test("N154: a member that its disk has stopped says so, and starts again; other 
   const dataDirectory = mkdtempSync(join(tmpdir(), "caucus-lasting-"));
   const ring = [createSecret()] as const;
   const security = await NodeSecurity.create({ ring, mode: "required", hosts: [] });
-  const [port = 0, healthPort = 0] = await freePorts(2);
+  const [port = 0, healthPort = 0, secondPort] = await freePorts(3);
   const node = { apiAddress: `127.0.0.1:${port}`, tls: await rootCredentials(ring) };
   const http = { security, healthAddress: { host: "127.0.0.1", port: healthPort } };
-  const settings = { node: { dataDirectory }, addresses: { api: node.apiAddress }, http };
+  const second = { ...node, apiAddress: `127.0.0.1:${secondPort}` };
+  const addresses = { api: node.apiAddress, moreApi: [second.apiAddress] };
+  const settings = { node: { dataDirectory }, addresses, http };
   const full = new ExitError("diskFull", "", Object.assign(new Error(), { code: "ENOSPC" }));
   const damaged = new ExitError("storage", "damaged");
   const failures = [full, damaged];
@@ -26,7 +28,7 @@ test("N154: a member that its disk has stopped says so, and starts again; other 
     failed: Promise.resolve(failures.shift() as ExitError),
     progress: undefined,
     stop: async () => {},
-  }))(settings as MemberSettings, silentLogger);
+  }))(settings as unknown as MemberSettings, silentLogger);
   t.after(async () => {
     await member.stop();
     rmSync(dataDirectory, { recursive: true });
@@ -37,6 +39,7 @@ test("N154: a member that its disk has stopped says so, and starts again; other 
   const probed = { apiAddress: `127.0.0.1:${healthPort}` };
   await eventually("/livez", async () => (await ask(probed, "/livez")).status === 200);
   assert.match(await answer("/readyz"), /503.*disk of this node is full/);
+  assert.equal((await ask(second, "/readyz")).status, 503);
   assert.match(await answer("/metrics?format=prometheus"), /unwritable\\"} 1/);
   assert.match(await answer("/api/write", { key: "a" }), /503.*"unavailable".*not_applied/);
   writeFileSync(join(dataDirectory, "identity"), '{"format":1,"memberKey":"');

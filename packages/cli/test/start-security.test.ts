@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { PassThrough } from "node:stream";
 import { after, test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { checkRules, type Environment, parseOptions } from "@caucus/cli-base";
@@ -73,6 +74,9 @@ test("any address beyond loopback needs a secret or --insecure", async () => {
     { public: "192.0.2.1" },
     { rpc: "192.0.2.1:1" },
     { gossip: "192.0.2.1:1" },
+    { listen: "127.0.0.1:1,192.0.2.1:1" },
+    { dns: "127.0.0.1:1,192.0.2.1:1" },
+    { etcd: "127.0.0.1:1,0.0.0.0:2" },
   ]) {
     await assert.rejects(start([], {}, where), /--secret-file.*loopback.*--insecure$/);
     const { isInsecure, warnings } = await start(["--insecure"], {}, where);
@@ -121,6 +125,14 @@ test("options that do not fit together, and unusable files, are refused", async 
     [["--client-ca-file", junk], {}, /need a secret/],
     [["--client-ca-file", junk], WITH_SECRET, /junk can't be used: .* PEM/],
     [["--client-cert-auth"], WITH_SECRET, /--client-cert-auth needs --client-ca-file/],
+    [["--tls-min-version=1.3"], {}, /--tls-min-version needs a secret/],
+    [["--plain-http-networks=10.0.0.0/8"], {}, /--plain-http-networks needs a secret/],
+    [["--plain-http-networks=10.0.0.1"], WITH_SECRET, /must be networks like .*not "10.0.0.1"/],
+    [
+      ["--plain-http-networks=10.0.0.0/8", "--client-cert-auth", "--client-ca-file", junk],
+      WITH_SECRET,
+      /--plain-http-networks can't be used with --client-cert-auth/,
+    ],
     [["--client-crl-file", junk], WITH_SECRET, /--client-crl-file needs --client-ca-file/],
     [
       ["--client-cert-auth", "--client-ca-file", junk, "--security-mode=mixed"],
@@ -163,4 +175,60 @@ test("a broken pair of files is not taken, is reported once, and does not hold u
     assert.equal(security.ring[0].keyId, next.keyId);
   }
   assert.equal(security.counts().reloadFailures, 4);
+});
+
+const AS_AGENT = { CAUCUS_SECRET: SECRET.agent.reveal() };
+const BRIDGES = "--plain-http-networks=172.17.0.0/16, 10.88.0.0/16,fd00::/64";
+
+test("H133: without a certificate, each address of an agent must be loopback or in a named network", async () => {
+  const startOn = (second: string, ...argv: readonly string[]) =>
+    start(argv, AS_AGENT, { listen: `127.0.0.1:1,${second}:2` });
+  for (const second of ["172.17.0.1", "[::ffff:172.17.0.1]", "[fd00::1]", "0.0.0.0"]) {
+    await assert.rejects(startOn(second), /can't issue a certificate .*--plain-http-networks/);
+    await startOn(second, BRIDGES);
+  }
+  await assert.rejects(startOn("172.18.0.1", BRIDGES), /certificate for 172.18.0.1:2/);
+});
+
+test("H133: both ends of a plain connection lie in one named network, in either mode", async () => {
+  for (const [environment, mode] of [
+    [AS_AGENT, "required"],
+    [AS_AGENT, "mixed"],
+    [WITH_SECRET, "required"],
+  ] as const) {
+    const { security } = await start([BRIDGES, `--security-mode=${mode}`], environment);
+    for (const [remoteAddress, localAddress, isAdmitted] of [
+      ["172.17.0.2", "172.17.0.1", true],
+      ["::ffff:172.17.0.2", "::ffff:172.17.0.1", true],
+      ["fd00::2", "fd00::1", true],
+      ["10.0.0.2", "172.17.0.1", false],
+      ["172.17.0.2", "10.0.0.1", false],
+      ["172.17.0.2", "10.88.0.1", false],
+      ["172.17.0.2", "", false],
+      ["127.0.0.1", "127.0.0.1", environment === AS_AGENT],
+    ] as const) {
+      const socket = Object.assign(new PassThrough(), { remoteAddress, localAddress });
+      assert.equal(security?.admitPlain(socket), isAdmitted, `${remoteAddress} ${localAddress}`);
+    }
+  }
+});
+
+test("the operator's certificate is checked for each address where clients see it", async () => {
+  const { cert, key } = await certificateFor(SECRET, "10.0.0.1");
+  const argv = [
+    BRIDGES,
+    `--tls-cert-file=${await fileOf("listed-cert", cert)}`,
+    `--tls-key-file=${await fileOf("listed-key", key)}`,
+  ];
+  const listen = "10.0.0.1:1,10.0.0.2:1,172.17.0.1:1,0.0.0.0:2";
+  const { warnings } = await start(argv, WITH_SECRET, { listen, etcd: "10.0.0.1:3,10.0.0.3:3" });
+  assert.match(warnings.join(), /is not valid for 10.0.0.2 and 10.0.0.3, where/);
+});
+
+test("TLS 1.2 is the default minimum, and the minimum is among the settings that members compare", async () => {
+  for (const [argv, expected] of [
+    [[], "TLSv1.2"],
+    [["--tls-min-version=1.3"], "TLSv1.3"],
+  ] as const)
+    assert.equal((await start(argv, WITH_SECRET)).security?.settings["tls-min-version"], expected);
 });

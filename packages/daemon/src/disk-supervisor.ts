@@ -8,6 +8,7 @@ import { CaucusError, type Logger, parseAddress } from "@caucus/base";
 import { ExitError, exitNameOf, inodesText, withInodes } from "@caucus/cli-base";
 import { startStandbyServer } from "@caucus/http";
 import { diskRefusal, isDataDirectory, makeWritable } from "@caucus/node";
+import { listenersOf } from "./options/resolve-addresses.ts";
 import type { MemberSettings, RunningMember, StartMember } from "./options/settings.ts";
 
 /** Pause before each try, in ms. It doubles with every start that fails for lack of room. */
@@ -104,9 +105,9 @@ class DiskSupervisor implements RunningMember {
     logger.error(reason, { dataDir: dataDirectory, error: cause.message });
     const servers = [];
     try {
-      for (const address of [parseAddress(settings.addresses.api), healthAddress]) {
-        if (address) servers.push(await startStandbyServer({ address, reason, security }));
-      }
+      const api = listenersOf(settings.addresses).api.flatMap((one) => parseAddress(one) ?? []);
+      for (const addresses of healthAddress ? [api, [healthAddress]] : [api])
+        servers.push(await startStandbyServer({ addresses, reason, security }));
       do await sleep(pauseMs, undefined, { signal }).catch(() => {});
       while (!signal.aborted && !(await makeWritable(dataDirectory)));
     } finally {

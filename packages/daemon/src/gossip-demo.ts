@@ -148,6 +148,8 @@ async function startNode(
 
 function demoNodes(flags: NodeFlags): readonly DemoNode[] {
   refuseOtherService(flags);
+  if (flags.listen?.includes(","))
+    throw new CaucusError("invalid_argument", "with --demo, --listen takes only one address");
   const api = firstAddress(flags.listen ?? FIRST_API, "--listen");
   const gossip =
     flags.gossipAddr === undefined

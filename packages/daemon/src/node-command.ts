@@ -52,7 +52,7 @@ import {
   type NodeFlags,
 } from "./options/node-schema.ts";
 import { machineText, withOwnAddresses } from "./options/own-addresses.ts";
-import type { Addresses } from "./options/resolve-addresses.ts";
+import { type Addresses, listenersOf } from "./options/resolve-addresses.ts";
 import type { RunningMember, StartAgent, StartMember } from "./options/settings.ts";
 import { refuseTwoDirectories } from "./options/two-directories.ts";
 import { type Protection, startSecurity } from "./start-security.ts";
@@ -302,16 +302,17 @@ function wantedPorts(
   addresses: Addresses,
   flags: NodeFlags,
 ): readonly (WantedPort & { readonly option: string })[] {
-  const { api, dns, etcd, gossip, rpc } = addresses;
+  const { gossip, rpc } = addresses;
+  const { api, dns, etcd } = listenersOf(addresses);
   const options = optionsOfAddresses(addresses, flags);
   return [
-    { address: api, protocol: "tcp", option: options.api },
-    ...(rpc === api ? [] : [{ address: rpc, protocol: "tcp" as const, option: options.rpc }]),
-    ...(etcd === undefined
+    ...api.map((address) => ({ address, protocol: "tcp" as const, option: options.api })),
+    ...(rpc === addresses.api
       ? []
-      : [{ address: etcd, protocol: "tcp" as const, option: "--etcd-addr" }]),
+      : [{ address: rpc, protocol: "tcp" as const, option: options.rpc }]),
+    ...etcd.map((address) => ({ address, protocol: "tcp" as const, option: "--etcd-addr" })),
     ...(["tcp", "udp"] as const).flatMap((protocol) =>
-      dns === undefined ? [] : { address: dns, protocol, option: "--dns-addr" },
+      dns.map((address) => ({ address, protocol, option: "--dns-addr" })),
     ),
     ...(flags.noGossip
       ? []
@@ -341,12 +342,14 @@ function announce(
   { storage }: RunningMember,
   logger: Logger,
 ): void {
+  const { dns, etcd } = listenersOf(addresses);
   logger.info(`listening on ${url}`, {
+    ...(addresses.moreApi && { also: addresses.moreApi.join() }),
     ...facts,
     ...(storage === undefined ? {} : { storage }),
     gossip: facts["gossip"] ?? addresses.gossip,
-    ...(addresses.etcd === undefined ? {} : { etcd: addresses.etcd }),
-    ...(addresses.dns === undefined ? {} : { dns: addresses.dns }),
+    ...(addresses.etcd === undefined ? {} : { etcd: etcd.join() }),
+    ...(addresses.dns === undefined ? {} : { dns: dns.join() }),
     ...(addresses.publicApi === addresses.api ? {} : { publicApi: addresses.publicApi }),
   });
 }
@@ -358,11 +361,14 @@ const NO_IPV6 = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
 /** Returns the flags with addresses on which this system can listen. */
 async function withAnyAddress(given: NodeFlags): Promise<NodeFlags> {
   const replaced: Record<string, string> = {};
-  for (const [field, address] of givenOfType(given, "address")) {
-    const { host, port = 0 } = parseAddress(address) ?? {};
-    if (host !== "::") continue;
-    const code = await whyNotListen({ address, protocol: "udp" });
-    if (NO_IPV6.includes(code ?? "")) replaced[field] = formatAddress({ host: "0.0.0.0", port });
+  for (const [field, text] of givenOfType(given, "address")) {
+    const all = await Array.fromAsync(text.split(","), async (address) => {
+      const { host, port = 0 } = parseAddress(address) ?? {};
+      if (host !== "::") return address;
+      const code = await whyNotListen({ address, protocol: "udp" });
+      return NO_IPV6.includes(code ?? "") ? formatAddress({ host: "0.0.0.0", port }) : address;
+    });
+    replaced[field] = all.join();
   }
   return { ...given, ...replaced };
 }

@@ -33,8 +33,8 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
     const http = await startHttp({
       ...settings.http,
       consul,
-      api: addresses.api,
-      dns: settings.dns && { ...settings.dns, address: addresses.dns ?? "" },
+      addresses,
+      dns: settings.dns,
       node: undefined,
       filesMax: openFilesMax(),
       service: createAgentService({ ...about, ...(gossip && { gossip: gossip.service }) }),

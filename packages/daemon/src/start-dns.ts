@@ -7,7 +7,7 @@ import type { DnsSettings } from "./options/dns-schema.ts";
 /** Rejects with CaucusError. Only a node that serves DNS takes the time to load it. */
 export async function startDns(
   server: Server,
-  address: Address,
+  addresses: readonly Address[],
   { token, ...options }: DnsSettings,
 ): Promise<DnsServer> {
   const { logger, registry, security } = server.config;
@@ -25,7 +25,7 @@ export async function startDns(
   const secret = token?.file === undefined ? undefined : tokenIn("--dns-token-file", token.file);
   const tokenRules = token && registry.followToken(server.stopping, secret);
   const { startDnsServer } = await import("@caucus/dns");
-  const dns = await startDnsServer(registry, address, { ...options, tokenRules }, logger);
+  const dns = await startDnsServer(registry, addresses, { ...options, tokenRules }, logger);
   const series = server.metrics.series("caucus_dns");
   const { counts } = dns;
   series.counterBy("answers_total", "Answers of DNS, by response code.", "code", () =>

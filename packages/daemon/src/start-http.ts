@@ -10,18 +10,18 @@ import { Server } from "@caucus/server";
 import { type RegistryWithFiles, warningsOfFiles } from "./consul-directory.ts";
 import { OpenFilesWatch } from "./open-files-watch.ts";
 import type { DnsSettings } from "./options/dns-schema.ts";
+import { type Addresses, listenersOf } from "./options/resolve-addresses.ts";
 import { startDns } from "./start-dns.ts";
 
 export interface HttpStart extends HttpServerOptions, AgentOption {
   readonly connectionsMax: number;
   readonly logger: Logger;
   readonly registry?: RegistryWithFiles | undefined;
-  /** Where to listen. */
-  readonly api: string;
+  readonly addresses: Addresses;
   /** Undefined unless the node serves the etcd API too. */
-  readonly etcd?: (EtcdOptions & { readonly address: string }) | undefined;
+  readonly etcd?: EtcdOptions | undefined;
   /** The same for DNS. */
-  readonly dns?: (DnsSettings & { readonly address: string }) | undefined;
+  readonly dns?: DnsSettings | undefined;
   /** Undefined for a node without Raft. */
   readonly node: RunningNode | undefined;
   /** How many files this process may have open; undefined: no limit. */
@@ -30,9 +30,10 @@ export interface HttpStart extends HttpServerOptions, AgentOption {
 
 /** Serves the clients of all protocols, with no more connections than the limit on open files allows. */
 export async function startHttp(start: HttpStart): Promise<{ close(): Promise<void> }> {
-  const { api, dns: ofDns, etcd: ofEtcd, filesMax, node, ...options } = start;
+  const { addresses, dns: ofDns, etcd: ofEtcd, filesMax, node, ...options } = start;
   const { connectionsMax: clientsMax, logger } = options;
-  const address = addressOf("HTTP", api);
+  const address = addressOf("HTTP", addresses.api);
+  const listeners = listenersOf(addresses);
   let files: OpenFilesWatch | undefined;
   const warnings = (): readonly string[] => [
     ...(options.warnings?.() ?? []),
@@ -66,16 +67,14 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
   };
   await http.listen(address.host, address.port);
   try {
+    for (const more of addresses.moreApi ?? []) await http.listenAlso(addressOf("HTTP", more));
     if (ofDns !== undefined) {
       const { datacenter } = options.consul ?? {};
-      dns = await startDns(server, addressOf("DNS", ofDns.address), {
-        datacenter,
-        ...ofDns,
-        isOnlyPassing,
-      });
+      const all = listeners.dns.map((one) => addressOf("DNS", one));
+      dns = await startDns(server, all, { datacenter, ...ofDns, isOnlyPassing });
     }
-    if (ofEtcd !== undefined) {
-      const { host, port } = addressOf("etcd", ofEtcd.address);
+    for (const one of listeners.etcd) {
+      const { host, port } = addressOf("etcd", one);
       await etcd?.listen(host, port);
     }
   } catch (thrown) {

@@ -1,7 +1,14 @@
 /** Secures a node if it has a secret, and keeps one without a secret from facing a network. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { CaucusError, isLoopback, type Logger, parseAddress } from "@caucus/base";
+import {
+  CaucusError,
+  type IpNetwork,
+  isLoopback,
+  type Logger,
+  parseAddress,
+  parseNetwork,
+} from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { type Environment, readSecretRing, readSmallFile, secretSourceOf } from "@caucus/cli-base";
 import { identityIn } from "@caucus/node";
@@ -16,7 +23,7 @@ import {
 } from "@caucus/security";
 import { defaultDataDir } from "./options/member-settings.ts";
 import type { NodeFlags } from "./options/node-schema.ts";
-import type { Addresses } from "./options/resolve-addresses.ts";
+import { type Addresses, isUnspecified, listenersOf } from "./options/resolve-addresses.ts";
 import type { SecurityFlags } from "./options/security-schema.ts";
 
 /** How often the files are read and the certificate's age is checked, in ms. */
@@ -50,7 +57,12 @@ export async function startSecurity(start: SecurityStart): Promise<Protection> {
   const source = secretSourceOf(flags, environment);
   const files = new SecurityFiles(flags, source?.kind === "variable" ? undefined : source?.path);
   const ring = await readSecretRing(flags, environment);
+  const networks = flags.plainHttpNetworks.flatMap((text) => text.split(",").map(networkOf));
   if (ring === undefined) {
+    if (networks.length > 0 || flags.tlsMinVersion !== "1.2") {
+      const option = networks.length > 0 ? "--plain-http-networks" : "--tls-min-version";
+      throw invalid(`${option} needs a secret: add --secret-file FILE`);
+    }
     if (files.isEmpty && flags.securityMode !== "mixed") return await startWithoutSecret(start);
     throw invalid("certificate files and --security-mode need a secret: add --secret-file FILE");
   }
@@ -61,28 +73,27 @@ export async function startSecurity(start: SecurityStart): Promise<Protection> {
     throw invalid(
       "--client-cert-auth can't be given with --security-mode mixed, which keeps nobody out",
     );
-  const { publicApi, publicEtcd } = start.addresses;
   const security = await NodeSecurity.create({
     ring,
     ...(await files.load()),
     clientNames: flags.clientAllowedNames,
     requiresCertificate: flags.clientCertAuth,
+    plainNetworks: networks,
+    minVersion: `TLSv${flags.tlsMinVersion}`,
     mode,
     hosts,
-    served: {
-      own: [publicApi, publicEtcd].flatMap((address) => parseAddress(address ?? "")?.host ?? []),
-      aliases: flags.httpHosts ?? [],
-    },
+    served: { own: dialedHosts(start.addresses, networks), aliases: flags.httpHosts ?? [] },
     logger,
   });
   if (!security.hasCertificate && flags.clientCertAuth)
     throw invalid(
       "with an agent secret, --client-cert-auth needs --tls-cert-file and --tls-key-file",
     );
-  if (!security.hasCertificate) await refuseOpenAgent(start.addresses);
+  if (!security.hasCertificate) await refuseOpenAgent(start.addresses, networks);
   logger.info("security is on", {
     mode,
     keyIds: security.ring.map(({ keyId }) => formatKeyId(keyId)).join(),
+    ...(networks.length > 0 && { plainHttpNetworks: flags.plainHttpNetworks.join() }),
   });
   void repeat(RELOAD_MS, signal, async () => {
     await files.reload(security, logger);
@@ -100,7 +111,7 @@ async function startWithoutSecret({
   logger,
   signal,
 }: SecurityStart): Promise<Protection> {
-  const open = await firstBeyondLoopback(Object.values(addresses));
+  const open = await firstBeyondLoopback(Object.values(addresses).flat());
   const isGuarded = await hasGuardedDirectory(flags);
   if (open === undefined && !isGuarded) return { security: undefined, isInsecure: false };
   const danger = `without a secret, whoever reaches ${open ?? "this node"} can read and change everything`;
@@ -126,20 +137,41 @@ async function hasGuardedDirectory({ dataDir, id, storage }: DirectoryFlags): Pr
 }
 
 /** H133: its clients would send their tokens over the network in clear. */
-async function refuseOpenAgent({ api }: Addresses): Promise<void> {
-  if ((await firstBeyondLoopback([api])) === undefined) return;
+async function refuseOpenAgent(addresses: Addresses, plain: readonly IpNetwork[]): Promise<void> {
+  // On all interfaces, the two ends of each connection decide.
+  const isPlain = (ip: string): boolean =>
+    isLoopback(ip) || plain.some(({ has }) => has(ip) || isUnspecified(ip));
+  const api = await firstBeyondLoopback(listenersOf(addresses).api, isPlain);
+  if (api === undefined) return;
   throw invalid(
-    `an agent secret can't issue a certificate for ${api}: serve clients on loopback (--listen 127.0.0.1:PORT --gossip-addr ${api}), add --tls-cert-file and --tls-key-file, or use the cluster secret`,
+    `an agent secret can't issue a certificate for ${api}: serve clients on loopback (--listen 127.0.0.1:PORT --gossip-addr ${api}), add --tls-cert-file and --tls-key-file, or use the cluster secret; for containers on a bridge, name its network in --plain-http-networks`,
+  );
+}
+
+/** Where clients expect the node's certificate. */
+function dialedHosts(addresses: Addresses, plain: readonly IpNetwork[]): string[] {
+  const { moreApi = [], moreEtcd = [], publicApi, publicEtcd = "" } = addresses;
+  return [publicApi, publicEtcd, ...moreApi, ...moreEtcd]
+    .flatMap((address) => parseAddress(address)?.host ?? [])
+    .filter((host) => !isUnspecified(host) && !plain.some(({ has }) => has(host)));
+}
+
+function networkOf(text: string): IpNetwork {
+  const network = parseNetwork(text.trim());
+  if (network !== undefined) return network;
+  throw invalid(
+    `--plain-http-networks must be networks like 172.17.0.0/16 or fd00::/64, not ${JSON.stringify(text)}`,
   );
 }
 
 /** A name that can't be resolved here may well mean something to other machines. */
 export async function firstBeyondLoopback(
   addresses: readonly string[],
+  isNear: (ip: string) => boolean = isLoopback,
 ): Promise<string | undefined> {
   for (const address of new Set(addresses)) {
     const ips = await resolveHost(parseAddress(address)?.host ?? address).catch(() => [""]);
-    if (!ips.every(isLoopback)) return address;
+    if (!ips.every(isNear)) return address;
   }
   return undefined;
 }

@@ -1,7 +1,8 @@
-/** Serves the registry over DNS, by UDP and TCP on one port. */
+/** Serves the registry over DNS, by UDP and TCP on the same ports. All addresses share the limits. */
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import {
+  type Address,
   CaucusError,
   formatAddress,
   type Logger,
@@ -38,16 +39,17 @@ export interface DnsOptions extends Partially<DnsLimits> {
 }
 
 export interface DnsServer {
+  /** That of the first address. */
   readonly port: number;
   /** Since the start, by response code. */
   readonly counts: Pick<Responder, "answered" | "throttled">;
   close(): Promise<void>;
 }
 
-/** Rejects with CaucusError `invalid_argument`, or `unavailable` if the address can't be had. */
+/** Rejects with CaucusError `invalid_argument`, or `unavailable` if an address can't be had. */
 export async function startDnsServer(
   running: Pick<RunningRegistry, "mayRoleDiscover" | "registry">,
-  address: { readonly host: string; readonly port: number },
+  addresses: readonly Address[],
   options: DnsOptions,
   logger: Logger,
 ): Promise<DnsServer> {
@@ -85,8 +87,22 @@ export async function startDnsServer(
       return undefined;
     }
   };
+  const sockets = await listen(addresses, respond, logger);
+  const timer = setInterval(() => mayDiscover(""), ROLE_EVERY_MS);
+  const close = (): Promise<void> => {
+    clearInterval(timer);
+    return sockets.close();
+  };
+  return { port: sockets.port, counts: responder, close };
+}
+
+async function listen(
+  addresses: readonly Address[],
+  respond: Responder["respond"],
+  logger: Logger,
+): Promise<Pick<DnsServer, "close" | "port">> {
   const clients = new Set<Socket>();
-  const tcp = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+  const accept = (socket: Socket): void => {
     const [oldest] = clients;
     if (clients.size >= CONNECTIONS_MAX && oldest !== undefined) clients.delete(oldest.destroy());
     clients.add(socket.on("close", () => clients.delete(socket)));
@@ -94,26 +110,30 @@ export async function startDnsServer(
       if (clients.delete(socket)) clients.add(socket);
       return respond(query, socket.remoteAddress ?? "", "tcp");
     });
-  });
-  const udp = new UdpSockets((query, client) => respond(query, client, "udp"));
-  const timer = setInterval(() => mayDiscover(""), ROLE_EVERY_MS);
-  const close = async (): Promise<void> => {
-    clearInterval(timer);
-    for (const socket of clients) socket.destroy();
-    await Promise.all([new Promise((closed) => tcp.close(closed)), udp.close()]);
   };
-  try {
-    const [host] = await resolveHost(address.host);
-    await once(tcp.listen(address.port, host), "listening");
-    const { port } = tcp.address() as AddressInfo;
-    await udp.listen(host, port, logger);
-    // What fails later concerns one client.
-    tcp.on("error", () => {});
-    return { port, counts: responder, close };
-  } catch (thrown) {
-    await close();
-    throw listenError(thrown, formatAddress(address), "--dns-addr");
-  }
+  const closers: (() => Promise<unknown>)[] = [];
+  const close = async (): Promise<void> => {
+    for (const socket of clients) socket.destroy();
+    await Promise.all(closers.map((closer) => closer()));
+  };
+  const [port = 0] = await Array.fromAsync(addresses, async (address) => {
+    const tcp = createServer({ allowHalfOpen: true, noDelay: true }, accept);
+    const udp = new UdpSockets((query, client) => respond(query, client, "udp"));
+    closers.push(() => Promise.all([new Promise((closed) => tcp.close(closed)), udp.close()]));
+    try {
+      const [host] = await resolveHost(address.host);
+      await once(tcp.listen(address.port, host), "listening");
+      const bound = tcp.address() as AddressInfo;
+      await udp.listen(host, bound.port, logger);
+      // What fails later concerns one client.
+      tcp.on("error", () => {});
+      return bound.port;
+    } catch (thrown) {
+      await close();
+      throw listenError(thrown, formatAddress(address), "--dns-addr");
+    }
+  });
+  return { port, close };
 }
 
 /** A connection is closed if no query is completed, or no answer taken, for this long. */

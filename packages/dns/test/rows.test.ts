@@ -43,7 +43,7 @@ function serve(registry: Registry, options: DnsOptions = {}): Promise<DnsServer>
     role === "unknown" ? undefined : name === role;
   return startDnsServer(
     { registry, mayRoleDiscover },
-    { host: "127.0.0.1", port: 0 },
+    [{ host: "127.0.0.1", port: 0 }],
     options,
     silentLogger,
   );

@@ -11,7 +11,7 @@ import { answerProbe, type Page, PROBE_PATHS } from "./services/probes.ts";
 import { Port } from "./transport/port.ts";
 
 export interface EtcdServer {
-  /** Port 0 lets the system choose. Rejects with a CaucusError that names the address. */
+  /** Call it for each address. Port 0 lets the system choose. Rejects with a CaucusError that names the address. */
   listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }>;
   readonly connections: { counts(): RoomCounts; setMax(max: number, newcomers?: number): void };
   /** Its health checks, which the health port serves too. */

@@ -1,9 +1,10 @@
 /** Creates the HTTP server: combines its routes, hooks, limits and WebSockets. */
 
+import { createServer } from "node:net";
 import { type Agent, type AgentOption, createAgent } from "@caucus/agent";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
-import { BACKLOG, Connections, hasRaft, Server } from "@caucus/server";
+import { BACKLOG, Connections, hasRaft, listenOn, Server } from "@caucus/server";
 import {
   acceptJsonBodies,
   addErrorHook,
@@ -81,6 +82,8 @@ export interface HttpServer {
    * CaucusError that names the address and the option to change.
    */
   listen(host: string, port: number): Promise<HttpAddress>;
+  /** Like `listen`, and after it, for a further address. All addresses share the limits. */
+  listenAlso(address: HttpAddress): Promise<HttpAddress>;
   /** Undefined before the server listens and once it closes. */
   readonly address: HttpAddress | undefined;
   /** The same for `healthAddress`. */
@@ -172,6 +175,7 @@ export async function createHttpServer(
         throw thrown;
       }
     },
+    listenAlso: (address) => listenAlso(app, config, server, drain, address),
     get address() {
       return closed === undefined ? addressOf(app) : undefined;
     },
@@ -320,6 +324,23 @@ async function listen(
   }
   app.server.on("error", (error) => warnOfLoss(config, error));
   return addressOf(app) ?? { host, port };
+}
+
+async function listenAlso(
+  app: FastifyInstance,
+  config: HttpServerConfig,
+  { hostNames }: Server,
+  drain: ConnectionDrain,
+  address: HttpAddress,
+): Promise<HttpAddress> {
+  // With the options that the HTTP server gives its own sockets.
+  const tcp = createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
+    app.server.emit("connection", socket),
+  );
+  const bound = await listenOn(tcp, address, config.listenOption, (e) => warnOfLoss(config, e));
+  drain.further.push(tcp);
+  hostNames.listensOn(bound);
+  return bound;
 }
 
 /** Node could not accept a connection, most likely because it ran out of file descriptors. */

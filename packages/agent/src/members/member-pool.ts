@@ -308,10 +308,9 @@ export class MemberPool {
    */
   #request(options: RequestOptions): ClientRequest {
     if (this.#security === undefined) return request(options);
-    const { hasCertificate, requiresCertificate, ring } = this.#security;
+    const { isOpenToNetwork, ring } = this.#security;
     // An agent that is open to a network must not lead its clients past a member's demand for certificates.
-    const proof =
-      requiresCertificate || !hasCertificate ? { [AGENT_PROOF_HEADER]: agentProofOf(ring[0]) } : {};
+    const proof = isOpenToNetwork ? {} : { [AGENT_PROOF_HEADER]: agentProofOf(ring[0]) };
     return requestByTls({
       ...options,
       headers: Object.assign(proof, options.headers),

@@ -169,6 +169,7 @@ function placeholder(spec: OptionSpec): string {
     case "choice-list":
       return "NAME";
     case "address":
+      return spec.takesSeveral ? "HOST:PORT,…" : "HOST:PORT";
     case "address-list":
       return "HOST:PORT";
     case "host-list":

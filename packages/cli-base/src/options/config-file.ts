@@ -109,6 +109,10 @@ function layerOf(schema: AnySchema, path: string, document: TomlDocument): Layer
 
 /** Undefined if the value has the wrong type for the option. Its range is checked later. */
 function textsOf(spec: OptionSpec, value: TomlValue): readonly string[] | undefined {
+  if (spec.type === "address" && spec.takesSeveral && value.kind === "array") {
+    const texts = textsOf({ ...spec, type: "address-list" }, value);
+    return texts && [texts.join()];
+  }
   if (isList(spec)) {
     if (value.kind !== "array") return undefined;
     const texts = value.items.map((item) => (item.kind === "string" ? item.text : undefined));

@@ -90,6 +90,8 @@ export interface PathOption extends OptionBase {
 /** An address of this machine: `host:port`, where an interface or a network may stand for the host. */
 export interface AddressOption extends OptionBase {
   readonly type: "address";
+  /** It also takes several, which its value separates by commas. */
+  readonly takesSeveral?: true;
   readonly default?: string;
   readonly defaultText?: string;
 }

@@ -7,13 +7,7 @@ import {
   printable,
 } from "@caucus/base";
 import { parseTime } from "./given-time.ts";
-import {
-  allowedText,
-  isList,
-  type ListOption,
-  type OptionSpec,
-  type OptionValue,
-} from "./option-schema.ts";
+import { allowedText, isList, type OptionSpec, type OptionValue } from "./option-schema.ts";
 
 export type ParsedValue =
   | { readonly kind: "value"; readonly value: OptionValue }
@@ -37,6 +31,10 @@ export function parseValue(name: string, spec: OptionSpec, texts: readonly strin
   const isName = spec.type === "text" && !spec.isKey && spec.settableBy !== "environment";
   const control = spec.type === "path" || isName ? controlProblem(name, text) : undefined;
   if (control !== undefined) return { kind: "error", message: control };
+  if (spec.type === "address" && spec.takesSeveral) {
+    const list = parseList(name, spec, texts);
+    return list.kind === "error" ? list : { kind: "value", value: String(list.value) };
+  }
   const value = parseOne(spec, text);
   return value === undefined ? badValue(name, spec, text) : { kind: "value", value };
 }
@@ -100,7 +98,7 @@ function parseOne(spec: OptionSpec, text: string): OptionValue {
   }
 }
 
-function parseList(name: string, spec: ListOption, texts: readonly string[]): ParsedValue {
+function parseList(name: string, spec: OptionSpec, texts: readonly string[]): ParsedValue {
   const values: string[] = [];
   if (spec.type === "choice-list" && texts.length === 1 && texts[0]?.trim() === "none") {
     return { kind: "value", value: [] };

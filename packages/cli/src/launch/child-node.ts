@@ -90,7 +90,8 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
   };
   const endpoint = await start();
   const { withOwnAddresses } = await import("@caucus/daemon/options");
-  const { dnsAddr, etcdAddr } = await withOwnAddresses(flags);
+  const own = await withOwnAddresses(flags);
+  const [dnsAddr, etcdAddr] = [own.dnsAddr?.split(",")[0], own.etcdAddr?.split(",")[0]];
   const [scheme, address = ""] = endpoint.split("://");
   const { host = "", port = 0 } = parseAddress(address) ?? {};
   const client = clientFor([endpoint], flags);

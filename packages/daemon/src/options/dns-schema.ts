@@ -17,8 +17,9 @@ export interface DnsSettings extends DnsOptions {
 export const DNS_SCHEMA = {
   dnsAddr: {
     type: "address",
+    takesSeveral: true,
     defaultText: "none",
-    doc: "The address on which this node serves DNS queries about services and nodes, by UDP and TCP.",
+    doc: "The addresses on which this node serves DNS queries about services and nodes, by UDP and TCP.",
   },
   ...withRules(
     { requires: ["dnsAddr"] },

@@ -20,16 +20,17 @@ import {
 export const ETCD_SCHEMA = {
   etcdAddr: {
     type: "address",
+    takesSeveral: true,
     defaultText: "none",
     appliesTo: "member",
-    doc: "The address on which a member serves the etcd v3 API: gRPC and its JSON gateway. TLS, permissions, the rate limit and the connection limit are the same as for HTTP.",
+    doc: "The addresses on which a member serves the etcd v3 API: gRPC and its JSON gateway. The first is advertised. TLS, permissions, the rate limit and the connection limit are the same as for HTTP.",
   },
   ...withRules(
     { appliesTo: "member", requires: ["etcdAddr"] },
     {
       etcdPublicAddr: {
         type: "address",
-        defaultText: "--etcd-addr, with the host of --public-addr if that is given",
+        defaultText: "the first of --etcd-addr, with the host of --public-addr if that is given",
         doc: "The address of the etcd API that the member list advertises to clients.",
       },
       etcdVersion: {

@@ -170,7 +170,9 @@ export function httpSettings(flags: NodeFlags, addresses: Addresses): HttpSettin
 
 /** The names and IP addresses that this node listens on or tells others to use. */
 function ownHosts(addresses: Addresses & { readonly health: string }): string[] {
-  const hosts = Object.values(addresses).map((address: string) => parseAddress(address)?.host);
+  const hosts = Object.values(addresses)
+    .flat()
+    .map((address: string) => parseAddress(address)?.host);
   return [...new Set(hosts.filter((host) => host !== undefined))];
 }
 

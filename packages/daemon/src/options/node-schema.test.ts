@@ -36,6 +36,7 @@ test("a broken rule is refused with the names of both options", () => {
     ["--zone a", "--zone needs --id N: without an id, a node is an agent"],
     ["--id 1 --agent-token-file t", "--agent-token-file is for nodes without --id"],
     ["--id 1 --jwt-keys-file k", "--jwt-keys-file needs --jwt-issuer and --jwt-audience"],
+    ["--id 1 --plain-http-networks ::/0", "--plain-http-networks is for nodes without --id"],
     ["--id 1 --backup-keep 3", "--backup-keep needs --backup-dir"],
     ["--dns-role reader", "--dns-role needs --dns-addr"],
     [

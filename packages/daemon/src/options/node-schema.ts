@@ -72,15 +72,17 @@ const IDENTITY_SCHEMA = {
   },
   listen: {
     type: "address",
+    takesSeveral: true,
     aliases: ["listen-addr"],
     defaultText: "127.0.0.1:10000, unless --api-addr or --rpc-addr is given",
-    doc: "The address for HTTP, gRPC (both TCP) and gossip (UDP), all on one port number. [::] means all addresses of IPv4 and IPv6, even if the system has only one of them.",
+    doc: "The address for HTTP, gRPC (both TCP) and gossip (UDP), all on one port number. [::] means all addresses of IPv4 and IPv6, even if the system has only one of them. Of several addresses, the first is advertised, and only it has gossip.",
   },
   apiAddr: {
     type: "address",
+    takesSeveral: true,
     aliases: ["http-addr"],
     defaultText: "the address of --listen, or 127.0.0.1:8080 when --rpc-addr is given without it",
-    doc: "The address for HTTP. Also for gRPC and gossip if neither --rpc-addr nor --listen is given.",
+    doc: "The address for HTTP. Also for gRPC and gossip if neither --rpc-addr nor --listen is given. Of several addresses, the first is advertised.",
   },
   rpcAddr: {
     type: "address",

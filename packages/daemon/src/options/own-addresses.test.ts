@@ -104,3 +104,8 @@ test("this machine has all the addresses that Node.js lists", needs("Linux"), as
   const flags = { publicAddr: "127.0.0.1/32" };
   assert.deepEqual(await withOwnAddresses(flags), { publicAddr: "127.0.0.1" });
 });
+
+test("each address of a list is replaced, and one that comes twice counts once", async () => {
+  const { listen } = await resolved("--listen eth0:1,127.0.0.1:1,10.0.0.0/16:1,wg0:1");
+  assert.equal(listen, "10.0.0.5:1,127.0.0.1:1,[fd01::5]:1");
+});

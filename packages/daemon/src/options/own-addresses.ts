@@ -37,10 +37,13 @@ export async function withOwnAddresses<Flags extends { readonly publicAddr?: str
   if (flags.publicAddr !== undefined) given.push(["publicAddr", flags.publicAddr]);
   const replaced: Record<string, string> = {};
   for (const [field, text] of given) {
-    const address = parseNetworkAddress(text);
-    const host = address?.host ?? text.replace(/^\[(.*)\]$/, "$1");
-    const ip = await ipOf(host, field, machine);
-    if (ip !== undefined) replaced[field] = address ? formatAddress({ ...address, host: ip }) : ip;
+    const all = await Array.fromAsync(text.split(","), async (one) => {
+      const address = parseNetworkAddress(one);
+      const ip = await ipOf(address?.host ?? one.replace(/^\[(.*)\]$/, "$1"), field, machine);
+      if (ip === undefined) return one;
+      return address ? formatAddress({ ...address, host: ip }) : ip;
+    });
+    replaced[field] = [...new Set(all)].join();
   }
   return { ...flags, ...replaced };
 }

@@ -92,3 +92,32 @@ describe("resolveAddresses", () => {
     }
   });
 });
+
+describe("a list of addresses", () => {
+  it("advertises its first address, and only that one has gossip", () => {
+    const [etcd, dns] = ["10.0.0.1:2379", "127.0.0.1:53"];
+    const lists = { listen: `${L},0.0.0.0:1`, etcd: `${etcd},[::1]:2379`, dns: `${dns},[::1]:53` };
+    assert.deepEqual(resolveAddresses(lists), {
+      ...resolveAddresses({ listen: L, etcd, dns }),
+      moreApi: ["0.0.0.0:1"],
+      moreEtcd: ["[::1]:2379"],
+      moreDns: ["[::1]:53"],
+    });
+    assert.deepEqual(resolveAddresses({ rpc: R, api: `${A},${L}` }).moreApi, [L]);
+  });
+
+  it("is refused if one of them would be ignored, or can't be bound beside another", () => {
+    for (const [flags, message] of [
+      [{ listen: `${L},${G}`, api: A }, /--listen takes only one address/],
+      [{ listen: `${L},${R}`, rpc: R }, /21001 is for other nodes/],
+      [{ listen: `${L},${A}`, dns: `${G},${A}` }, /--dns-addr needs a port .*3001/],
+      [{ etcd: `${L},${A}`, dns: A }, /--dns-addr needs a port .*3001/],
+      [{ listen: `${L},${A}`, etcd: `${G},${A}` }, /--etcd-addr needs a port .*3001/],
+      [{ listen: `${L},0.0.0.0:10001` }, /--listen has 0.0.0.0:10001, which includes 127/],
+      [{ dns: "0.0.0.0:53,[::]:53" }, /--dns-addr has \[::\]:53, which includes 0.0.0.0:53/],
+      [{ etcd: "localhost:1,127.0.0.1:1" }, /which includes localhost:1/],
+    ] as const)
+      assert.throws(() => resolveAddresses(flags), { code: "invalid_argument", message });
+    assert.deepEqual(resolveAddresses({ dns: "0.0.0.0:53,[::1]:53" }).moreDns, ["[::1]:53"]);
+  });
+});

@@ -10,9 +10,9 @@
  * | `--rpc-addr R --api-addr A`   | A              | R            | A              |
  *
  * `--gossip-addr` always wins. Together with `--listen`, each of the other flags changes only its
- * own address.
+ * own address. Where a flag has several addresses, the table is about the first.
  */
-import { type Address, CaucusError, formatAddress, parseAddress } from "@caucus/base";
+import { type Address, CaucusError, formatAddress, parseAddress, parseIp } from "@caucus/base";
 
 export interface AddressFlags {
   readonly listen?: string | undefined;
@@ -46,6 +46,10 @@ export interface Addresses {
   /** Both are absent unless the node serves the etcd API. */
   readonly etcd?: string;
   readonly publicEtcd?: string;
+  /** The further addresses of `api`, `dns` and `etcd`, which nobody is told. Absent if there are none. */
+  readonly moreApi?: readonly string[];
+  readonly moreDns?: readonly string[];
+  readonly moreEtcd?: readonly string[];
 }
 
 const DEFAULT_LISTEN = "127.0.0.1:10000";
@@ -54,25 +58,73 @@ const DEFAULT_GOSSIP = "127.0.0.1:9000";
 
 /** Pure. Throws CaucusError `invalid_argument` if others could not connect to an address. */
 export function resolveAddresses(flags: AddressFlags): Addresses {
-  const { dns, etcd } = flags;
-  const own = { ...ownAddresses(flags), ...(dns === undefined ? {} : { dns }) };
-  if (dns !== undefined && [own.api, own.rpc, own.gossip, etcd].includes(dns)) {
-    throw new CaucusError(
-      "invalid_argument",
-      `--dns-addr needs a port of its own, but the node uses ${dns} already`,
+  const [listen, ...moreListen] = listOf("--listen", flags.listen);
+  const [api, ...moreOfApi] = listOf("--api-addr", flags.api);
+  const [dns, ...moreDns] = listOf("--dns-addr", flags.dns);
+  const [etcd, ...moreEtcd] = listOf("--etcd-addr", flags.etcd);
+  if (api !== undefined && moreListen.length > 0)
+    throw invalid(
+      "with --api-addr, --listen takes only one address; list the others in --api-addr",
     );
-  }
+  const moreApi = [...moreListen, ...moreOfApi];
+  const own = {
+    ...ownAddresses({ ...flags, listen, api }),
+    ...(dns === undefined ? {} : { dns }),
+    ...(moreApi.length > 0 && { moreApi }),
+    ...(moreDns.length > 0 && { moreDns }),
+    ...(moreEtcd.length > 0 && { moreEtcd }),
+  };
+  if (moreApi.includes(own.rpc))
+    throw invalid(`${own.rpc} is for other nodes, so it must be the first address for HTTP`);
+  const taken = [own.api, own.rpc, ...moreApi];
+  const ofDns = [dns, ...moreDns].find(
+    (one) => one && [...taken, own.gossip, etcd, ...moreEtcd].includes(one),
+  );
+  if (ofDns)
+    throw invalid(`--dns-addr needs a port of its own, but the node uses ${ofDns} already`);
   if (etcd === undefined) return own;
-  if (etcd === own.api || etcd === own.rpc) {
-    throw new CaucusError(
-      "invalid_argument",
-      `--etcd-addr needs a port of its own, but the node has ${etcd} for HTTP or for other nodes`,
+  const ofEtcd = [etcd, ...moreEtcd].find((one) => taken.includes(one));
+  if (ofEtcd) {
+    throw invalid(
+      `--etcd-addr needs a port of its own, but the node has ${ofEtcd} for HTTP or for other nodes`,
     );
   }
   const { host } = parsed(flags.public === undefined ? etcd : own.publicApi);
   const publicEtcd = flags.publicEtcd ?? formatAddress({ host, port: portOf(etcd) });
   refuseUnspecified(publicEtcd, "clients", "--etcd-public-addr");
   return { ...own, etcd, publicEtcd };
+}
+
+/** All addresses on which a node serves each protocol. */
+export function listenersOf(addresses: Addresses): Record<"api" | "dns" | "etcd", string[]> {
+  const { api, dns, etcd, moreApi = [], moreDns = [], moreEtcd = [] } = addresses;
+  return {
+    api: [api, ...moreApi],
+    dns: dns === undefined ? [] : [dns, ...moreDns],
+    etcd: etcd === undefined ? [] : [etcd, ...moreEtcd],
+  };
+}
+
+/** The system would call an address in use that another one of the list includes. */
+function listOf(option: string, text: string | undefined): string[] {
+  const all = [...new Set(text?.split(","))];
+  for (const wide of all) {
+    const narrow = all.find((one) => one !== wide && includes(parsed(wide), parsed(one)));
+    if (narrow)
+      throw invalid(`${option} has ${wide}, which includes ${narrow}; remove one of them`);
+  }
+  return all;
+}
+
+function includes({ host, port }: Address, other: Address): boolean {
+  const ip = other.host === "localhost" ? "127.0.0.1" : other.host;
+  const isIncluded =
+    host === "::" || host === ip || (host === "0.0.0.0" && parseIp(ip)?.length === 4);
+  return port === other.port && isIncluded;
+}
+
+function invalid(message: string): CaucusError {
+  return new CaucusError("invalid_argument", message);
 }
 
 function ownAddresses(flags: AddressFlags): Addresses {
@@ -150,14 +202,14 @@ function parsed(address: string): Address {
 }
 
 function refuseUnspecified(address: string, who = "other nodes", flag = "--public-addr"): void {
-  if (!isUnspecified(parsed(address))) return;
+  if (!isUnspecified(parsed(address).host)) return;
   throw new CaucusError(
     "invalid_argument",
     `${who} can't reach ${address}, which means all interfaces; add ${flag} HOST:PORT with an address that they can reach`,
   );
 }
 
-/** Whether the address means "every interface", to which no other machine can connect. */
-function isUnspecified({ host }: Address): boolean {
+/** Whether the host means "every interface", to which no other machine can connect. */
+export function isUnspecified(host: string): boolean {
   return host === "0.0.0.0" || host === "::";
 }

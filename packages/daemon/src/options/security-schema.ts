@@ -1,3 +1,5 @@
+/** The flags for secrets, TLS and certificates. */
+
 import { type AnySchema, type FlagsOf, SECRET_SCHEMA } from "@caucus/cli-base";
 
 export const SECURITY_SCHEMA = {
@@ -20,6 +22,20 @@ export const SECURITY_SCHEMA = {
   insecure: {
     type: "flag",
     doc: "Allows a node without a secret to use addresses beyond loopback, or a directory that was imported from a store with access control. Whoever reaches the node can then read and change everything.",
+  },
+  plainHttpNetworks: {
+    type: "text-list",
+    placeholder: "NETWORK,…",
+    appliesTo: "agent",
+    excludes: ["clientCertAuth"],
+    hint: "a client without TLS can't show a certificate",
+    doc: "With a secret: networks such as 172.17.0.0/16 from which the agent takes plain HTTP, for containers on a bridge. Both ends of a connection must lie in the same one. Its clients still need a token, which they send in the clear.",
+  },
+  tlsMinVersion: {
+    type: "choice",
+    choices: ["1.2", "1.3"],
+    default: "1.2",
+    doc: "With a secret: the oldest version of TLS that any port of this node accepts.",
   },
   tlsCertFile: {
     type: "path",

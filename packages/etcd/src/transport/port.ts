@@ -30,7 +30,8 @@ const FULL = new Status("unavailable", "caucus: all connections are in use");
 export class Port {
   readonly grpc: GrpcSessions;
   readonly #parts: PortParts;
-  readonly #tcp: Server;
+  readonly #servers: Server[] = [];
+  readonly #listener: Listener;
   readonly #gateway: Http;
   readonly #connections: Connections;
   #isClosing = false;
@@ -56,7 +57,7 @@ export class Port {
     // Python's client looks at a new connection only every 5 s, so it gets the time of a request.
     const timeoutMs = parts.config.patienceMs;
     const handshake = { prefersHttp2: true, timeoutMs };
-    const listener = new Listener(
+    this.#listener = new Listener(
       { access, connections, lane, security, slices, handshake, sniffTimeoutMs: timeoutMs },
       {
         serve: (newcomer) => this.#serve(newcomer),
@@ -64,8 +65,6 @@ export class Port {
           limit === undefined ? this.#deny(newcomer, NEEDS_TLS) : refuse(newcomer, FULL),
       },
     );
-    const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
-    this.#tcp = createServer(options, (socket) => listener.accept(socket));
     metrics.countConnections(() => ({ etcd: this.counts() }));
   }
 
@@ -81,7 +80,10 @@ export class Port {
   async listen(address: Address): Promise<Address> {
     const { logger } = this.#parts.server.config;
     const lost = ({ message }: Error): void => logger.warn(`connection lost: ${message}`);
-    const bound = await listenOn(this.#tcp, address, "--etcd-addr", lost);
+    const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
+    const tcp = createServer(options, (socket) => this.#listener.accept(socket));
+    this.#servers.push(tcp);
+    const bound = await listenOn(tcp, address, "--etcd-addr", lost);
     this.#parts.server.hostNames.listensOn(bound);
     // This starts the timer with which Node enforces its timeouts.
     this.#gateway.emit("listening");
@@ -91,12 +93,12 @@ export class Port {
   /** Lets calls in progress finish, for `graceMs` at most. */
   async close(graceMs: number): Promise<void> {
     this.#isClosing = true;
-    const closed = new Promise((resolve) => this.#tcp.close(resolve));
+    const closed = this.#servers.map((tcp) => new Promise((resolve) => tcp.close(resolve)));
     this.#connections.cutNewcomers();
     this.grpc.drain();
     this.#gateway.close();
     const cut = setTimeout(() => this.#connections.cut(Number.POSITIVE_INFINITY), graceMs);
-    await closed;
+    await Promise.all(closed);
     clearTimeout(cut);
   }
 

@@ -10,7 +10,7 @@ import type { HealthPort } from "../connections/health-port.ts";
 import { callOf } from "./calls.ts";
 
 const NEEDS_CERTIFICATE = "this node requires a client certificate";
-const OF_AGENT = `${NEEDS_CERTIFICATE}; an agent that serves HTTPS needs --client-cert-auth itself`;
+const OF_AGENT = `${NEEDS_CERTIFICATE}; an agent that serves HTTPS needs --client-cert-auth itself, and none may have --plain-http-networks`;
 
 const agentSockets = new WeakMap<Socket, string>();
 

@@ -19,6 +19,8 @@ const LULL_MS = 5;
 const LISTEN_MS_MAX = 100;
 
 export class ConnectionDrain {
+  /** The servers of further addresses, which pass their connections to the app's. */
+  readonly further: TcpServer[] = [];
   readonly #app: FastifyInstance;
   readonly #connections: Connections;
   /** Set when the server begins to stop; resolves when it no longer listens. */
@@ -65,7 +67,7 @@ export class ConnectionDrain {
       await endOfTurn();
     }
     // The `close` of an HTTP server would also cut all idle connections.
-    TcpServer.prototype.close.call(server);
+    for (const each of [server, ...this.further]) TcpServer.prototype.close.call(each);
   }
 
   /**

@@ -29,7 +29,7 @@ export function installSniffer(
       socket.resume();
     },
     refuse({ firstBytes, socket }, reason) {
-      if (reason === undefined) refusePlaintext(socket);
+      if (reason === undefined) refusePlaintext(socket, parts.security?.hasCertificate === true);
       else refuseConnection(socket, reason, refusalOf(firstBytes, reason));
     },
     http2: grpc && ((socket) => grpc.injectConnection(socket)),

@@ -3,7 +3,7 @@
  * there are no rights to check: nothing is told but the state of the disk.
  */
 import { createServer as createHttpServer, type RequestListener } from "node:http";
-import { createServer, type Socket } from "node:net";
+import { createServer, type Server, type Socket } from "node:net";
 import { PROBLEM_TYPE } from "@caucus/api";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
 import { listenOn, PROMETHEUS_TYPE, sniff, standbyMetrics } from "@caucus/server";
@@ -16,15 +16,15 @@ const CONNECTIONS_MAX = 256;
 const CONNECTION_MS = 5_000;
 
 export interface StandbyOptions {
-  readonly address: HttpAddress;
+  readonly addresses: readonly HttpAddress[];
   readonly security: NodeSecurity | undefined;
   /** Why the node serves nothing. Anybody can read it. */
   readonly reason: string;
 }
 
-/** @throws CaucusError `unavailable` if the address is taken */
+/** @throws CaucusError `unavailable` if an address is taken */
 export async function startStandbyServer({
-  address,
+  addresses,
   reason,
   security,
 }: StandbyOptions): Promise<{ close(): Promise<void> }> {
@@ -40,7 +40,11 @@ export async function startStandbyServer({
         socket.resume();
       }
     });
-  const server = createServer({ allowHalfOpen: true }, (socket) => {
+  const accept = (socket: Socket): void => {
+    if (sockets.size >= CONNECTIONS_MAX) {
+      socket.destroy();
+      return;
+    }
     const timer = setTimeout(() => socket.destroy(), CONNECTION_MS);
     sockets.add(socket);
     socket.once("close", () => {
@@ -48,16 +52,24 @@ export async function startStandbyServer({
       sockets.delete(socket);
     });
     receive(socket, security);
-  });
-  server.maxConnections = CONNECTIONS_MAX;
-  // A client that could not be accepted tries again.
-  await listenOn(server, address, "--listen", () => {});
-  return {
-    async close() {
-      for (const socket of sockets) socket.destroy();
-      await new Promise((closed) => server.close(closed));
-    },
   };
+  const servers: Server[] = [];
+  const close = async (): Promise<void> => {
+    for (const socket of sockets) socket.destroy();
+    await Promise.all(servers.map((server) => new Promise((closed) => server.close(closed))));
+  };
+  try {
+    for (const address of addresses) {
+      const server = createServer({ allowHalfOpen: true }, accept);
+      servers.push(server);
+      // A client that could not be accepted tries again.
+      await listenOn(server, address, "--listen", () => {});
+    }
+  } catch (thrown) {
+    await close();
+    throw thrown;
+  }
+  return { close };
 }
 
 async function answers(reason: string): Promise<RequestListener> {

@@ -36,10 +36,11 @@ export function refuseConnection(socket: Socket, detail: string, answer?: string
 }
 
 /** Does not redirect: a client that followed would keep sending its token in the clear first. */
-export function refusePlaintext(socket: Socket): void {
+export function refusePlaintext(socket: Socket, hasCertificate: boolean): void {
   socket.on("error", () => {}).resume();
-  const detail =
-    "this port speaks TLS: use https://, with the cluster's CA and a credential; the caucus command takes those from --profile, --secret-file, or --ca-file and --token-file";
+  const detail = hasCertificate
+    ? "this port speaks TLS: use https://, with the cluster's CA and a credential; the caucus command takes those from --profile, --secret-file, or --ca-file and --token-file"
+    : "this agent serves only loopback, and connections whose two ends lie in one of its --plain-http-networks";
   socket.end(textOf(problemOf("invalid_argument", detail)));
   closeLater(socket);
 }

@@ -73,7 +73,7 @@ export function consulGuards(self: unknown, hasAcls: boolean): ConsulGuards {
     );
   if (hasTls)
     unknown.push(
-      "whether tls_min_version or tls_cipher_suites keep a client out. Caucus takes TLS 1.3, and 1.2 with ECDHE and AEAD",
+      "whether tls_min_version or tls_cipher_suites keep a client out. Caucus takes TLS 1.3, and 1.2 with ECDHE and AEAD unless it has --tls-min-version 1.3",
     );
   unknown.push(
     "whether other agents of Consul have stricter settings, or a firewall or proxy guards them",

@@ -82,7 +82,7 @@ function unknownOf(rights: EtcdRights): readonly string[] {
       isMemberListOpen === undefined &&
       "whether etcd lists its members to anybody, as before 3.4.42, 3.5.28 and 3.6.9. If clients rely on that, add --etcd-open-member-list",
     hasTls &&
-      "whether etcd has --tls-min-version or --cipher-suites. Caucus takes TLS 1.3, and 1.2 with ECDHE and AEAD",
+      "whether etcd has --tls-min-version or --cipher-suites. Caucus takes TLS 1.3, and 1.2 with ECDHE and AEAD unless it has --tls-min-version 1.3",
     listeners !== undefined &&
       `whether other members of etcd${"listen-client-urls" in flags ? "" : ", or addresses that it does not advertise,"} have stricter settings`,
     "whether a firewall or proxy guards etcd. If so, it must guard --listen too, which serves the same keys",

@@ -3,6 +3,7 @@
  * file and has no timer of its own: its owner calls `update` and `renew`.
  */
 import { once } from "node:events";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect, type TLSSocket } from "node:tls";
 import { CaucusError, isLoopback, type Logger, silentLogger } from "@caucus/base";
@@ -122,6 +123,12 @@ export class NodeSecurity {
     return this.#contexts.material.requiresCertificate === true;
   }
 
+  /** Whether it may have clients beyond loopback that show no certificate. */
+  get isOpenToNetwork(): boolean {
+    const { plainNetworks = [] } = this.#contexts.material;
+    return plainNetworks.length > 0 || (this.hasCertificate && !this.requiresCertificate);
+  }
+
   /** The CA certificates of all secrets in the ring, as PEM. */
   get authorities(): string {
     return this.#contexts.authorities;
@@ -137,6 +144,7 @@ export class NodeSecurity {
       "secret-file": setOf(ring.map(({ keyId }) => keyId)),
       "client-ca-file": authoritiesOf(clientCa),
       "client-cert-auth": String(this.requiresCertificate),
+      "tls-min-version": String(this.#contexts.serverOptions.minVersion),
       "client-crl-file": setOf(revocationLists?.map(({ digest }) => digest)),
       "client-allowed-names": setOf(clientNames),
       "peer-ca-file": authoritiesOf(peer?.ca),
@@ -244,10 +252,14 @@ export class NodeSecurity {
   }
 
   /** Whether a connection without TLS may be served. If not, the caller must close it. */
-  admitPlain(socket: Duplex & { readonly remoteAddress?: string | undefined }): boolean {
+  admitPlain(socket: Duplex & Partial<Pick<Socket, "localAddress" | "remoteAddress">>): boolean {
+    const { remoteAddress: client = "" } = socket;
+    const { plainNetworks = [] } = this.#contexts.material;
     // H133: such a client still needs a credential.
-    if (!this.hasCertificate && isLoopback(socket.remoteAddress ?? "")) return true;
-    if (this.#mode === "required") {
+    if (!this.hasCertificate && isLoopback(client)) return true;
+    if (plainNetworks.some(({ has }) => has(client) && has(socket.localAddress ?? ""))) return true;
+    // Only its networks have let such an agent listen beyond loopback, so they bind it in mixed mode too.
+    if (this.#mode === "required" || (!this.hasCertificate && plainNetworks.length > 0)) {
       this.#plaintextRefused++;
       return false;
     }

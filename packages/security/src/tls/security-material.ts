@@ -1,3 +1,4 @@
+import type { IpNetwork } from "@caucus/base";
 import type { CertifiedKey } from "../certificates/authority.ts";
 import type { RevocationList } from "../certificates/revocation-list.ts";
 import type { SecretRing } from "../secrets/secret-ring.ts";
@@ -18,6 +19,10 @@ export interface SecurityMaterial {
   readonly clientNames?: readonly string[];
   /** Whether a client needs a certificate, whatever other credential it has. */
   readonly requiresCertificate?: boolean;
+  /** The networks within which connections need no TLS. Default none. */
+  readonly plainNetworks?: readonly IpNetwork[];
+  /** The oldest version that clients may use. Default `TLSv1.2`. */
+  readonly minVersion?: "TLSv1.2" | "TLSv1.3";
   /** How members recognize each other. Default: by certificates derived from the secret. */
   readonly peer?: PeerCertificates;
 }

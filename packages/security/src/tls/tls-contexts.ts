@@ -56,7 +56,6 @@ export interface CertificateSubject {
 }
 
 const PROTOCOL: TlsOptions = {
-  minVersion: "TLSv1.2",
   ciphers: "ECDHE+AESGCM:ECDHE+CHACHA20",
   // A resumed or renegotiated session could carry an identity that was verified by other rules.
   secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
@@ -69,8 +68,12 @@ export async function createTlsContexts(
 ): Promise<TlsContexts> {
   const authorities = await authorityBundle(material.ring);
   const derived = await deriveCertificate(material, subject, nowMs);
-  const { clientCa, server = derived } = material;
-  const forClients = { ...PROTOCOL, ca: authorities + withTrustAnchors(clientCa ?? "", nowMs) };
+  const { clientCa, minVersion = "TLSv1.2", server = derived } = material;
+  const forClients = {
+    ...PROTOCOL,
+    minVersion,
+    ca: authorities + withTrustAnchors(clientCa ?? "", nowMs),
+  };
   const forPeers = material.peer ?? { ...derived, ca: authorities };
   const peer = createSecureContext({
     ...forPeers,

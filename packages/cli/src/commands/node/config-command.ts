@@ -125,7 +125,7 @@ function derivedValues(flags: NodeFlags, version: string): Readonly<Record<strin
   const member = isMember ? resolveMemberSettings(flags, flags.id, version) : undefined;
   const { addresses } = member ?? resolveAgentSettings(flags, version);
   return {
-    apiAddr: addresses.api,
+    apiAddr: [addresses.api, ...(addresses.moreApi ?? [])].join(),
     gossipAddr: addresses.gossip,
     ...(member === undefined
       ? {}

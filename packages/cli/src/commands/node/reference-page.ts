@@ -43,6 +43,22 @@ data_dir = "data/node1"
 http_hosts = ["caucus.example"]
 \`\`\`
 
+## Several addresses
+
+\`listen\`, \`api_addr\`, \`dns_addr\` and \`etcd_addr\` take several addresses, separated by commas, or as an array in a
+file. This member serves its network and its own machine:
+
+\`\`\`toml
+listen = ["10.0.0.1:10000", "127.0.0.1:10000"]
+etcd_addr = ["10.0.0.1:2379", "127.0.0.1:2379"]
+\`\`\`
+
+- The node advertises only the first address of each list, and gossips only on the first of \`listen\`.
+- All addresses of an option share its limits, such as those on connections and rates.
+- Without a secret, each address beyond loopback needs \`--insecure\`. With one, all addresses demand TLS and
+  credentials, except where [an agent serves plain HTTP](security.md#containers-on-a-bridge).
+- If the node can't listen on one of them, it does not start.
+
 ## One file for many machines
 
 In each of a node's own addresses, and in \`public_addr\`, an interface or a network may stand in place of the host.
@@ -111,7 +127,7 @@ function optionRow(field: string, spec: OptionSpec): string {
 }
 
 function shortAllowedText(spec: OptionSpec): string {
-  const short = SHORT_TYPES[spec.type];
+  const short = SHORT_TYPES["takesSeveral" in spec ? "address-list" : spec.type];
   return short ?? allowedText(spec).replace(/^an integer (from|of) |^one of |, and not empty$/, "");
 }
 
