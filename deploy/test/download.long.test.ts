@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import {
   cpSync,
+  existsSync,
   globSync,
   mkdirSync,
   readFileSync,
@@ -69,6 +70,8 @@ async function unpack(): Promise<string> {
   await run("chmod", "755", folder.path);
   return archive;
 }
+
+type Host = Awaited<ReturnType<typeof hostOf>>;
 
 /** An unprivileged user's view: the root is read-only but for /work, and there is no PATH and no /tmp. */
 async function hostOf(t: TestContext) {
@@ -228,14 +231,11 @@ test(
     assert.match(members[0]?.printed() ?? "", /"storage":"rocksdb"/);
     assert.doesNotMatch(await caucus("doctor"), /koffi/);
     await caucus("secret ca > ca.pem");
-    await caucus("secret agent > agent.secret");
+    await caucus("secret agent > caucus-secret");
     await caucus("auth role set agents registry:node register=api_gateway");
-    await caucus("auth token create agents --roles agents > agent.token");
+    await caucus("auth token create agents --roles agents > agent-token");
     const token = (await caucus("auth token create me --roles admin")).trim();
-    shell(
-      "caucus node --listen 127.0.0.1:10000 --dns-addr 127.0.0.1:8600 --dns-role reader --seed 127.0.0.1:10001 --secret-file agent.secret --agent-token-file agent.token",
-    );
-
+    await startAgentUnit(host);
     await assertServesAll(host, token);
 
     await caucus("backup saved");
@@ -246,10 +246,7 @@ test(
   },
 );
 
-async function assertServesAll(
-  { client, work }: Awaited<ReturnType<typeof hostOf>>,
-  token: string,
-) {
+async function assertServesAll({ client, work }: Host, token: string) {
   const ca = join(work, "ca.pem");
   const curl = (...argv: readonly string[]): Promise<string> =>
     client(
@@ -263,13 +260,10 @@ async function assertServesAll(
       `Authorization: Bearer ${token}`,
       ...argv,
     );
-  await eventually(
-    "the agent is ready",
-    () => curl("http://127.0.0.1:10000/readyz?strict"),
-    60_000,
-  );
-  await curl("-X", "PUT", "-d", "world", "http://127.0.0.1:10000/api/kv/hello");
-  for (const node of ["http://127.0.0.1:10000", "https://127.0.0.1:10003"])
+  await eventually("the agent is ready", () => curl("http://127.0.0.1:8500/readyz?strict"), 60_000);
+  assert.match(await curl("http://127.0.0.1:8500/v1/agent/self"), /"NodeName":"web-1"/);
+  await curl("-X", "PUT", "-d", "world", "http://127.0.0.1:8500/api/kv/hello");
+  for (const node of ["http://127.0.0.1:8500", "https://127.0.0.1:10003"])
     assert.equal(await curl(`${node}/v1/kv/hello?raw`), "world");
   const etcd = ["--endpoints=https://127.0.0.1:12382", `--cacert=${ca}`, `--user=me:${token}`];
   assert.equal(await client("etcdctl", ...etcd, "get", "hello"), "hello\nworld\n");
@@ -280,7 +274,7 @@ async function assertServesAll(
     '{"port":8080}',
     "-H",
     "Content-Type: application/json",
-    "http://127.0.0.1:10000/api/services/web/instances/web",
+    "http://127.0.0.1:8500/api/services/web/instances/web",
   );
   assert.match(
     await curl(
@@ -303,4 +297,30 @@ async function assertServesAll(
     "/metrics/prometheus",
   ])
     assert.notEqual(await curl("-L", `https://127.0.0.1:10001${path}`), "");
+}
+
+/** Runs the command of the agents' unit with its variables, and with /work as its credentials. */
+async function startAgentUnit({ shell, work }: Host): Promise<void> {
+  const unit = textOf("deploy/systemd/caucus-agent.service").replace("%l", "web-1");
+  const values = (key: string): string[] => unit.match(new RegExp(`(?<=^${key}=).*`, "gm")) ?? [];
+  assert.ok(
+    values("LoadCredential").every((one) => existsSync(join(work, one.split(":")[0] ?? ""))),
+  );
+  const variables = Object.fromEntries(values("Environment").map((one) => one.split("=")));
+  const startWith = (file: string): CaucusProcess => {
+    writeFileSync(join(work, "agent.toml"), file);
+    const command = values("ExecStart").join().replace("/etc/caucus", "/work");
+    return shell(command, { ...variables, CREDENTIALS_DIRECTORY: "/work" });
+  };
+  const file = textOf("deploy/systemd/agent.toml").replaceAll("# dns_", "dns_");
+  const early = startWith(file);
+  const { code } = await early.ended;
+  assert.match(early.printed(), /10\.0\.0\.0\/8 matches no address/);
+  assert.ok(!values("RestartPreventExitStatus").join().split(" ").includes(String(code)));
+  startWith(
+    file
+      .replace("10.0.0.0/8", "127.0.0.0/8")
+      .replace("10.0.0.1:10000", "127.0.0.1:10001")
+      .replaceAll(/, "10\.[^"]*"/g, ""),
+  );
 }

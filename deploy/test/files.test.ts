@@ -31,6 +31,14 @@ test("systemd does not restart a node whose configuration is wrong", async () =>
   assert.ok(codes?.includes(String((await node.ended).code)));
 });
 
+test("the agents' unit is confined and restarted like that of members", () => {
+  const [member, agent] = ["caucus", "caucus-agent"].map(
+    (name) => textOf(`deploy/systemd/${name}.service`).split("SyslogLevel")[1],
+  );
+  assert.match(member ?? "", /^RestrictAddressFamilies=.*AF_NETLINK/m);
+  assert.equal(agent, member);
+});
+
 test("each alert has an entry in the runbook, and a test in which it fires", () => {
   const names = ALERTS.map(({ name }) => name);
   const entries = textOf("docs/operating/runbook.md")

@@ -5,7 +5,7 @@ import { after, test } from "node:test";
 import { bundlesIn, bundleTrace, eventually } from "@caucus/base/testing";
 import { needsRoot, outputOf, REPOSITORY, run, temporaryFolder, textOf } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
-import type { Container as ContainerSpec } from "kubernetes-types/core/v1.js";
+import type { Container as ContainerSpec, EnvVar } from "kubernetes-types/core/v1.js";
 import { parse, parseAllDocuments } from "yaml";
 import { buildImage, type Image } from "./image.ts";
 import { type Container, Sandbox } from "./sandbox.ts";
@@ -128,6 +128,15 @@ test(
     }),
 );
 
+/** As a kubelet sets them for a pod in the namespace `shop` that has these fields. */
+function variablesOf(env: readonly EnvVar[], ofPod: Readonly<Record<string, string>>): string[] {
+  const fields: typeof ofPod = { "metadata.namespace": "shop", ...ofPod };
+  return env.map(
+    ({ name, value = "", valueFrom }) =>
+      `${name}=${fields[valueFrom?.fieldRef?.fieldPath ?? ""] ?? value.replaceAll("$(NAMESPACE)", "shop")}`,
+  );
+}
+
 /** Returns a function that starts a pod of these manifests, each time with a new address. */
 async function podsOf(
   sandbox: Sandbox,
@@ -143,15 +152,10 @@ async function podsOf(
   let started = 0;
   return async (index, volume = `data-${index}`) => {
     const address = `${network}${++started}`;
-    const fields: Readonly<Record<string, string>> = {
-      "metadata.namespace": "shop",
+    const variables = variablesOf(env, {
       "metadata.labels['apps.kubernetes.io/pod-index']": String(index),
       "status.podIP": address,
-    };
-    const variables = env.map(
-      ({ name, value = "", valueFrom }) =>
-        `${name}=${fields[valueFrom?.fieldRef?.fieldPath ?? ""] ?? value.replaceAll("$(NAMESPACE)", "shop")}`,
-    );
+    });
     const secretPath = volumeMounts?.find(({ name }) => name === "secret")?.mountPath ?? "";
     const hasTmp = volumeMounts?.some(({ mountPath }) => mountPath === "/tmp") ?? false;
     const pod = await sandbox.run({ address, volume, secretPath, hasTmp, variables });
@@ -234,5 +238,71 @@ test(
       await caucus(pods[0], "kv put hello world --endpoint caucus.shop.svc:10000");
       assert.equal(await caucus(pods[1], "kv get hello"), "world");
       await stop(pods);
+    }),
+);
+
+test(
+  "the DaemonSet's agent serves other pods, and its services outlast its pod",
+  needsRoot(...ENGINE, "kubectl"),
+  () =>
+    withSandbox(async (sandbox) => {
+      const member = await (await podsOf(sandbox, "overlays/single"))(1);
+      await allVote([member]);
+      sandbox.setNames([`${member.address} caucus`]);
+      const secret = await outputOf(member.exec("caucus", "secret", "agent"));
+      await sandbox.addSecretFile("agent.secret", secret);
+      await caucus(member, "auth role set agents registry:node");
+      await sandbox.addSecretFile(
+        "agent.token",
+        await caucus(member, "auth token create agents --roles agents"),
+      );
+      const token = await caucus(member, "auth token create me --roles admin");
+      const text = await run("kubectl", "kustomize", join(REPOSITORY, "deploy/kubernetes/agents"));
+      const all = parseAllDocuments(text).map((one) => one.toJS());
+      const ofKind = (wanted: string) => all.find(({ kind }) => kind === wanted);
+      const { env = [], volumeMounts }: ContainerSpec =
+        ofKind("DaemonSet").spec.template.spec.containers[0];
+      const startAgent = (address: string, ...more: readonly string[]): Promise<Container> =>
+        sandbox.run({
+          address,
+          volume: address,
+          secretPath: volumeMounts?.[0]?.mountPath ?? "",
+          variables: [
+            ...Object.entries(ofKind("ConfigMap").data).map((pair) => pair.join("=")),
+            ...variablesOf(env, { "spec.nodeName": "machine-1", "status.hostIP": "192.0.2.7" }),
+            ...more,
+          ],
+        });
+      const fromPod = (agent: Container, path: string, method = "GET"): Promise<string> => {
+        sandbox.setNames([`${member.address} caucus`, `${agent.address} caucus-agent.shop.svc`]);
+        const init = {
+          method,
+          headers: { "X-Consul-Token": token },
+          body: method === "PUT" ? '{"Name":"web"}' : null,
+        };
+        const script = `fetch("http://caucus-agent.shop.svc:10000${path}", ${JSON.stringify(init)})
+          .then(async (response) => console.log(response.status, await response.text()))`;
+        return outputOf(member.exec("node", "-e", script));
+      };
+      await startAgent("10.0.0.20");
+      await eventually("a pod outside the network fails", () =>
+        sandbox.logs().includes("--plain-http-networks"),
+      );
+      for (const address of ["10.0.0.21", "10.0.0.22"]) {
+        const agent = await startAgent(address, "CAUCUS_PLAIN_HTTP_NETWORKS=10.0.0.0/24");
+        await eventually("the agent is ready", async () =>
+          (await agent.get("/readyz?strict")).includes('"ready":true'),
+        );
+        if (address === "10.0.0.21")
+          assert.match(await fromPod(agent, "/v1/agent/service/register", "PUT"), /^200/);
+        await eventually("the agent has the service", async () =>
+          (await fromPod(agent, "/v1/agent/services")).includes('"web"'),
+        );
+        assert.match(
+          await fromPod(agent, "/v1/catalog/service/web"),
+          /"Node":"machine-1".*"Address":"192.0.2.7"/,
+        );
+        await stop([agent]);
+      }
     }),
 );

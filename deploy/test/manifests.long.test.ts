@@ -39,6 +39,12 @@ test(
         const text = await run("kubectl", "kustomize", join(REPOSITORY, "deploy/kubernetes", name));
         assert.match(await apply(text), /statefulset.apps\/caucus created/);
       }
+      const agents = await run(
+        "kubectl",
+        "kustomize",
+        join(REPOSITORY, "deploy/kubernetes/agents"),
+      );
+      assert.match(await apply(agents), /daemonset.apps\/caucus-agent created/);
       const base = textOf("deploy/kubernetes/base/caucus.yaml");
       await assert.rejects(apply(base.replace("runAsNonRoot: true", "")), /PodSecurity/);
       await assert.rejects(apply(base.replace("ordinals", "ordinal")), /unknown field/);
@@ -55,17 +61,16 @@ test("Docker Compose takes compose.yaml", needs("docker-compose"), async (t) => 
 });
 
 test(
-  "systemd takes the unit, and rates its exposure at most 1.5 of 10",
+  "systemd takes the units, and rates their exposure at most 1.5 of 10",
   needs("systemd-analyze"),
   async () => {
     await using folder = await temporaryFolder();
-    const file = join(folder.path, "caucus.service");
     const program = `ExecStart=${REPOSITORY}/packages/cli/bin/caucus.js`;
-    await writeFile(
-      file,
-      textOf("deploy/systemd/caucus.service").replace("ExecStart=caucus", program),
-    );
-    await run("systemd-analyze", "verify", "--recursive-errors=no", file);
-    await run("systemd-analyze", "security", "--offline=true", "--threshold=15", file);
+    for (const name of ["caucus.service", "caucus-agent.service"]) {
+      const file = join(folder.path, name);
+      await writeFile(file, textOf(`deploy/systemd/${name}`).replace("ExecStart=caucus", program));
+      await run("systemd-analyze", "verify", "--recursive-errors=no", file);
+      await run("systemd-analyze", "security", "--offline=true", "--threshold=15", file);
+    }
   },
 );

@@ -59,6 +59,11 @@ export class Sandbox implements AsyncDisposable {
     await rename(join(this.#folder, "edited"), join(this.#folder, "secret/secret"));
   }
 
+  /** Puts a file beside the secret. */
+  async addSecretFile(name: string, text: string): Promise<void> {
+    await writeFile(join(this.#folder, "secret", name), text);
+  }
+
   /** Stands in for DNS. Each line is an address and its names. */
   setNames(lines: readonly string[]): void {
     writeFileSync(join(this.#folder, "hosts"), ["127.0.0.1 localhost", ...lines, ""].join("\n"));

@@ -21,6 +21,7 @@ export const SOURCES: Programs = new Map([
 const DEPLOYMENT = [
   "deploy/grafana/alerts.yaml",
   "deploy/grafana/dashboard.json",
+  "deploy/kubernetes/agents/agents.yaml",
   "deploy/kubernetes/base/caucus.yaml",
   "deploy/kubernetes/components/backups/patch.yaml",
   "deploy/kubernetes/components/monitoring/monitoring.yaml",

@@ -15,9 +15,9 @@ export const NAME = "caucus";
 export const LABELS = { "app.kubernetes.io/name": "caucus" } as const;
 const OWN_PODS = { matchLabels: LABELS };
 const PEERS = "caucus-peers";
-const PORT = 10_000;
+export const PORT = 10_000;
 const ETCD_PORT = 2_379;
-const HEALTH_PORT = 10_100;
+export const HEALTH_PORT = 10_100;
 /** The user of the image. */
 const USER = 65_532;
 const REPLICAS = 3;
@@ -31,7 +31,7 @@ export function claim(name: string, storage: string): PersistentVolumeClaim {
 
 export const DATA_CLAIM: PersistentVolumeClaim = claim("data", "10Gi");
 
-function fromPod(name: string, fieldPath: string): EnvVar {
+export function fromPod(name: string, fieldPath: string): EnvVar {
   return { name, valueFrom: { fieldRef: { fieldPath } } };
 }
 
@@ -39,16 +39,48 @@ function probe(path: string, periodSeconds: number, failureThreshold: number): P
   return { httpGet: { path, port: "health" }, periodSeconds, timeoutSeconds: 5, failureThreshold };
 }
 
-const SERVICE_NAMES = [
-  "",
-  ".$(NAMESPACE)",
-  ".$(NAMESPACE).svc",
-  ".$(NAMESPACE).svc.cluster.local",
-].map((domain) => NAME + domain);
+/** The names by which clients reach a Service, separated by commas. */
+export function serviceNames(service: string): string {
+  const domains = ["", ".$(NAMESPACE)", ".$(NAMESPACE).svc", ".$(NAMESPACE).svc.cluster.local"];
+  return domains.map((domain) => service + domain).join();
+}
+
 const FIRST_PODS = Array.from(
   { length: REPLICAS },
   (_, at) => `${NAME}-${at + 1}.${PEERS}:${PORT}`,
 );
+
+export const PROBED: Partial<Container> = {
+  // A probe that can kill the pod must not depend on other pods.
+  startupProbe: probe("/livez", 2, 300),
+  livenessProbe: probe("/livez", 10, 6),
+  readinessProbe: probe("/readyz?strict", 2, 3),
+  // Services go on sending new connections to a pod for a moment after its deletion has begun.
+  lifecycle: { preStop: { sleep: { seconds: 5 } } },
+};
+
+export const CONFINED: Partial<Container> = {
+  securityContext: {
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ["ALL"] },
+    readOnlyRootFilesystem: true,
+  },
+  terminationMessagePolicy: "FallbackToLogsOnError",
+};
+
+export const UNPRIVILEGED: Partial<PodSpec> = {
+  automountServiceAccountToken: false,
+  enableServiceLinks: false,
+  terminationGracePeriodSeconds: 60,
+  securityContext: {
+    runAsNonRoot: true,
+    runAsUser: USER,
+    runAsGroup: USER,
+    fsGroup: USER,
+    fsGroupChangePolicy: "OnRootMismatch",
+    seccompProfile: { type: "RuntimeDefault" },
+  },
+};
 
 const CONTAINER: Container = {
   name: NAME,
@@ -62,7 +94,7 @@ const CONTAINER: Container = {
     { name: "CAUCUS_SEED", value: `${PEERS}:${PORT}` },
     // Seeds are looked up once a minute, which is too slow when all pods have new addresses.
     { name: "CAUCUS_JOIN", value: FIRST_PODS.join() },
-    { name: "CAUCUS_HTTP_HOSTS", value: SERVICE_NAMES.join() },
+    { name: "CAUCUS_HTTP_HOSTS", value: serviceNames(NAME) },
     { name: "CAUCUS_ETCD_ADDR", value: `[::]:${ETCD_PORT}` },
     { name: "CAUCUS_HEALTH_ADDR", value: `[::]:${HEALTH_PORT}` },
     { name: "CAUCUS_LOG_FORMAT", value: "json" },
@@ -73,20 +105,10 @@ const CONTAINER: Container = {
     { name: "etcd", containerPort: ETCD_PORT },
     { name: "health", containerPort: HEALTH_PORT },
   ],
-  // A probe that can kill the pod must not depend on other pods.
-  startupProbe: probe("/livez", 2, 300),
-  livenessProbe: probe("/livez", 10, 6),
-  readinessProbe: probe("/readyz?strict", 2, 3),
-  // Services go on sending new connections to a pod for a moment after its deletion has begun.
-  lifecycle: { preStop: { sleep: { seconds: 5 } } },
+  ...PROBED,
   // No limit on the processor: a throttled leader misses its heartbeats.
   resources: { requests: { cpu: "500m", memory: "2Gi" }, limits: { memory: "2Gi" } },
-  securityContext: {
-    allowPrivilegeEscalation: false,
-    capabilities: { drop: ["ALL"] },
-    readOnlyRootFilesystem: true,
-  },
-  terminationMessagePolicy: "FallbackToLogsOnError",
+  ...CONFINED,
   volumeMounts: [
     { name: "data", mountPath: "/data" },
     { name: "secret", mountPath: "/run/secrets/caucus", readOnly: true },
@@ -96,17 +118,7 @@ const CONTAINER: Container = {
 };
 
 const POD: PodSpec = {
-  automountServiceAccountToken: false,
-  enableServiceLinks: false,
-  terminationGracePeriodSeconds: 60,
-  securityContext: {
-    runAsNonRoot: true,
-    runAsUser: USER,
-    runAsGroup: USER,
-    fsGroup: USER,
-    fsGroupChangePolicy: "OnRootMismatch",
-    seccompProfile: { type: "RuntimeDefault" },
-  },
+  ...UNPRIVILEGED,
   affinity: {
     podAntiAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: [
