@@ -197,6 +197,9 @@ export const LOADS: Readonly<Record<string, (mix: Mix) => Promise<void>>> = {
     const putting = sleep(5_000).then(() => mix.crowd(1, put));
     await Promise.all([mix.crowd(24, stall, WITH_MANY_WATCHES), putting]);
   },
+  /** Each has a connection of its own, also through the agent, and replays more than that can hold. */
+  "slow-watches": (mix) =>
+    mix.crowd(2_400, (client) => mix.follow(client.watch(mix.prefixOf(small, 3), 1), true)),
   connections: (mix) =>
     mix.crowd(6_000, (client, at) => mix.follow(client.watch(`idle/${at}/`, mix.revision))),
   calls: (mix) =>

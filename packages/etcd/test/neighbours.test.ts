@@ -2,14 +2,17 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { type AddressInfo, connect, createServer, Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { connect as connectByTls } from "node:tls";
 import { gzipSync } from "node:zlib";
+import { memorySizes, setMemory } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { createSecret, NodeSecurity, rootCredentials } from "@caucus/security";
+import { RequestContext } from "@caucus/server";
 import { ask, connect as connectClient, METHODS, must } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
 import { connectRaw, frame } from "./raw-grpc.ts";
@@ -195,4 +198,57 @@ test("without a secret, the lists of users and roles are empty", async () => {
   await using member = await startMember();
   for (const method of ["UserList", "RoleList"])
     assert.deepEqual(Object.keys(await ask(member.connect(), method)), ["header"]);
+});
+
+test("H29: of a crowd of results that an earlier write has made large, only as many are kept as fit", async (t) => {
+  t.after(() => setMemory(memorySizes()));
+  setMemory(memorySizes(512));
+  await using member = await startMember();
+  const entrance = { server: member.server, rateLimit: undefined, uncountedBytes: 4_096 };
+  const transport = { socket: new Socket(), request: { isOpen: true }, asksToWait: false };
+  const [key, value] = [Buffer.from("big"), Buffer.from("1")];
+  const transact = {
+    kind: "transact",
+    conditions: [],
+    success: [
+      { kind: "put", key: Buffer.from("k"), value, lease: 0n, returnPrevious: false },
+      { kind: "get", keys: { key }, revision: undefined, returns: "records", limit: 0 },
+    ],
+    failure: [],
+  } as const;
+  const { revision } = member.node.service.status();
+  void store(member, "big", MIB);
+  const outcomes = await Promise.all(
+    times(100, () => {
+      const context = new RequestContext(
+        entrance,
+        { access: "credential", kind: "plain" },
+        transport,
+      );
+      t.after(() => context.close());
+      return member.node.service.write(transact, { context }).then(
+        () => "kept",
+        ({ message, outcome }) => `${outcome}: ${message}`,
+      );
+    }),
+  );
+  assert.equal(outcomes.filter((each) => each === "kept").length, 64);
+  assert.match(`${outcomes.at(-1)}`, /^unknown: the write was executed, but .* no memory/);
+  assert.equal(member.node.service.status().revision, revision + 101);
+});
+
+test("E7: a watch of the gateway that is cancelled over HTTP/2 frees its revision, although its connection stays", async () => {
+  await using member = await startMember();
+  for (let at = 0; at < 12; at++) await store(member, `d/${at}`, MIB);
+  const { header } = await must(member.connect(), "DeleteRange", { key: "d/", range_end: "d0" });
+  await using raw = await connectRaw(member.port);
+  const { events } = member.server.budgets.user;
+  const request = { key: btoa("d/"), range_end: btoa("d0"), prev_kv: true };
+  const head = { ":method": "POST", ":path": "/v3/watch", "content-type": "application/json" };
+  const watch = raw.session.request(head).on("error", () => {});
+  watch.end(JSON.stringify({ create_request: { ...request, start_revision: header?.revision } }));
+  // It is being turned into JSON from the turn in which it counts twice.
+  while (events.bytes < 24 * MIB) await setImmediate();
+  watch.close(8);
+  await member.isIdle();
 });

@@ -10,6 +10,8 @@ import type { RequestContext } from "@caucus/server";
 
 /** As at a member, a response of up to this size never waits behind slow downloads. */
 const SHORT_BYTES: number = 64 * 1_024;
+/** Watches leave the rest to downloads, and to the garbage of those that are cut. */
+const WATCHES_PART: number = 1 / 3;
 
 /**
  * Forwards a request, and returns its answer once there is memory for it. A read waits without its response, and is
@@ -20,7 +22,10 @@ export async function forwardWithinBudget(
   forwarder: Forwarder,
   request: ForwardedRequest,
 ): Promise<MemberAnswer | undefined> {
-  let answer = await forwarder.forward(request);
+  const onTunnel = (source: Readable): void => countWhileBehind(context, source);
+  let answer = await forwarder.forward(request.isWebSocket ? { ...request, onTunnel } : request);
+  if (answer?.body instanceof Readable && !isDownload(answer))
+    countWhileBehind(context, answer.body);
   if (!isDownload(answer)) return answer;
   const reservation = context.reservation("downloads");
   if (request.isRead && !request.hasBody && !reservation.tryHold(1)) {
@@ -38,7 +43,22 @@ export async function forwardWithinBudget(
   return answer;
 }
 
-/** Watches are bounded by their number, and would keep their memory for good. */
+/**
+ * A watch has buffers only while its client is behind, so it counts only then. It can't wait for a place with full
+ * buffers. Without one it is cut, and its client resumes where it was.
+ */
+function countWhileBehind(context: RequestContext, source: Readable): void {
+  const reservation = context.reservation("downloads");
+  const count = (): void => {
+    // A large event also pauses the source, although the system takes it within the same tick.
+    const isBehind = source.isPaused() && context.connection.writableLength > 0;
+    if (!isBehind) reservation.giveBack();
+    else if (reservation.size > 0 || reservation.tryGrow(1, WATCHES_PART)) reservation.send(1);
+    else for (const stream of [context.connection, source]) stream.destroy();
+  };
+  source.on("pause", () => process.nextTick(count)).on("resume", count);
+}
+
 function isDownload(answer: MemberAnswer | undefined): answer is MemberAnswer & { body: Readable } {
   return answer?.body instanceof Readable && !isEventStream(answer.headers["content-type"]);
 }

@@ -366,7 +366,7 @@ test("H70: a write within a session is executed once, and never without its sess
 
 test("H29: an answer with large values is encoded in slices, and says what a small one would", async () => {
   const api = await createApi();
-  // Each slice of the first one ends within a surrogate pair.
+  // Each slice of the first one ends within a character.
   const values = [`"${"😀".repeat(40_000)}`, "\u0001".repeat(100_000), "small", ""];
   const puts = values.map((value, at) => put(`k${at}`, value));
   const reply = await api.post("/api/txn", run(...puts, range("k", "l"), get("k0")));
@@ -377,4 +377,8 @@ test("H29: an answer with large values is encoded in slices, and says what a sma
   });
   assert.deepEqual([all?.records, first?.records], [expected, expected.slice(0, 1)]);
   assert.equal(reply.headers["content-length"], undefined);
+  const binary = { value: Buffer.alloc(50_000, 255).toString("base64"), encoding: "base64" };
+  const again = await api.post("/api/txn", run({ op: "put", key: "b", ...binary }, get("b")));
+  const [, got] = again.json()["results"] as ResultFields[];
+  assert.partialDeepStrictEqual(got?.records, [binary]);
 });

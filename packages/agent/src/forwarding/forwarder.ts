@@ -107,6 +107,7 @@ export class Forwarder {
     if (sent.kind === "upgraded") {
       response.writeHead(101, sent.answer.headers).flushHeaders();
       const tunnel = new SocketTunnel(raw.socket, sent.socket);
+      request.onTunnel?.(sent.socket);
       this.#follow(request, raw.socket, () =>
         tunnel.close(this.#isStopping ? "the node is stopping" : "this connection is drained"),
       );
@@ -190,7 +191,8 @@ export class Forwarder {
     if (request.vary !== undefined)
       headers.vary = [request.vary, headers.vary ?? []].flat().join(", ");
     if (!(answer instanceof Readable)) return given;
-    const body = new PassThrough();
+    // The sockets on both sides have buffers already.
+    const body = new PassThrough({ highWaterMark: 1 });
     // This error is sent only if the client has not got anything yet. Otherwise its connection is
     // cut, so that it does not mistake a part for the whole.
     finished(answer, (error) => error && body.destroy(this.#lost(request, from, error.message)));

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import type { Readable } from "node:stream";
 import { ASKS_OTHERS_HEADER } from "@caucus/node";
 import { answeredHeaders, forwardedHeaders } from "../members/forwarded-headers.ts";
 import type { PooledMember } from "../members/member-source.ts";
@@ -23,6 +24,8 @@ export interface ForwardedRequest {
   readonly vary: string | undefined;
   /** N105: calls `end` when streams must leave the client's connection. The result calls that off. */
   readonly onDrained?: ((end: () => void) => (() => void) | undefined) | undefined;
+  /** Is given what the member sends on a WebSocket, which pauses while the client is behind. */
+  readonly onTunnel?: ((source: Readable) => void) | undefined;
   /** Set if it can go over the relay. */
   readonly relayed?: ReadRequest | undefined;
 }

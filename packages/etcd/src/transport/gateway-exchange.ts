@@ -118,6 +118,10 @@ export class GatewayExchange implements Exchange {
     const text: Buffer[] = [RESULT_BEGIN];
     const isSmall = sizeOf(message) <= WHOLE_BYTES_MAX;
     this.#inOrder(isSmall, () => {
+      if (this.#response.destroyed) {
+        if (taken !== undefined) setImmediate(taken);
+        return true;
+      }
       const { value: piece } = isSmall ? {} : pieces.next();
       if (piece !== undefined) text.push(piece);
       else if (isSmall)
@@ -180,7 +184,7 @@ export class GatewayExchange implements Exchange {
     this.endStatus = status;
     this.#reader.close();
     this.#inOrder(true, () => {
-      this.#finish(status);
+      if (!this.#response.destroyed) this.#finish(status);
       return true;
     });
   }
@@ -203,7 +207,6 @@ export class GatewayExchange implements Exchange {
 
   #workOff(): void {
     this.#slices.later("long", () => {
-      if (this.#response.destroyed) return;
       while (this.#backlog[0]?.() === true) this.#backlog.shift();
       if (this.#backlog.length > 0) this.#workOff();
     });

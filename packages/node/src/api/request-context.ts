@@ -27,6 +27,8 @@ export interface RequestContext extends RequestTrace, WorkOwner {
   check(): void;
   /** Reserves memory for a response of this size. Returns a promise only if it has to wait. */
   readonly hold?: ((bytes: number) => Promise<void> | undefined) | undefined;
+  /** H29: counts a result that exists already. False if it must be dropped. */
+  readonly tryKeep?: ((bytes: number) => boolean) | undefined;
   /** Gives back what `hold` has reserved. */
   readonly giveBack?: (() => void) | undefined;
 }

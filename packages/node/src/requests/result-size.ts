@@ -1,6 +1,7 @@
 import {
   COMMAND_BYTES_MAX,
   type Command,
+  type CommandResult,
   findPage,
   type KeyOperation,
   type KeySelection,
@@ -51,6 +52,17 @@ export function expectedResultBytes(state: StateReader, command: Command): numbe
     if (bytes >= COMMAND_BYTES_MAX) return COMMAND_BYTES_MAX;
   }
   return bytes;
+}
+
+/** The same for the result that the command has had, which writes in between can have made far larger. */
+export function resultBytesOf(command: Command, result: CommandResult): number {
+  return returnedBy(command).length === 0 ? 0 : bytesWithin(result);
+}
+
+function bytesWithin(value: unknown): number {
+  if (value instanceof Uint8Array) return value.length;
+  if (typeof value !== "object" || value === null) return 0;
+  return Object.values(value).reduce((sum: number, part) => sum + bytesWithin(part), 0);
 }
 
 function returnedBy(command: Command): readonly Returned[] {

@@ -17,7 +17,7 @@ import { checkedCommand, overheadBytes } from "./commands.ts";
 import { concludeDeferred, type DeferredWriteParts, slicingOf } from "./deferred-writes.ts";
 import type { OldValues } from "./old-values.ts";
 import { byDeadline, deadlineOf, resultDeadlineOf } from "./request-deadline.ts";
-import { expectedResultBytes } from "./result-size.ts";
+import { expectedResultBytes, resultBytesOf } from "./result-size.ts";
 import type { WriteOutcome } from "./write-reply.ts";
 import type { WriteRouter } from "./write-router.ts";
 
@@ -61,6 +61,7 @@ export function writerOf(
     const data = encodeCommand(checked, session);
     authorizer?.countWrite(() => data.length - overheadBytes(options));
 
+    let written: Awaited<ReturnType<KeyValues["write"]>>;
     try {
       let member = parts.require("not_applied");
       const resultBytes = context.hold ? expectedResultBytes(state, command) : 0;
@@ -95,14 +96,23 @@ export function writerOf(
       const { index, result, term } = outcome;
       context.logIndex = index;
       authorizer?.used?.({ demands: required, isWrite: true, revision: result.revision });
-      return { index, result, term };
+      written = { index, result, term };
     } catch (thrown) {
       const error = CaucusError.from(thrown);
       if (REFUSED_IN_APPLY.has(error.code)) authorizer?.refused(error);
       else authorizer?.used?.({ demands: required, isWrite: true, error });
       throw thrown;
     }
+    if (context.tryKeep?.(resultBytesOf(command, written.result)) === false)
+      throw droppedResultError();
+    return written;
   };
+}
+
+function droppedResultError(): CaucusError {
+  const message =
+    "the write was executed, but this node has no memory for its result, which other writes have just made larger";
+  return new CaucusError("unavailable", message, { outcome: "unknown" });
 }
 
 function noMemoryError(): CaucusError {

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, wholeResponseBytesNow } from "@caucus/base";
 import { INVALID_CREDENTIAL } from "@caucus/kv";
 import {
   type Caller,
@@ -262,6 +262,20 @@ export class RequestContext implements NodeRequest {
     if (response === undefined || bytes <= ESTIMATE_SLACK * response.size) return undefined;
     response.giveBack();
     return response.hold(bytes, this.memoryWaitMs());
+  }
+
+  /**
+   * H29: a write has reserved for its result before it was proposed, but the writes before it can make that grow for a
+   * whole crowd at once. It can't wait any more, so it is kept unless the budget is far exceeded.
+   */
+  tryKeep(bytes: number): boolean {
+    const response = this.#responseOf(bytes);
+    if (response === undefined || bytes <= ESTIMATE_SLACK * response.size) return true;
+    const { responses } = this.entrance.server.budgets[this.standing];
+    if (responses.bytes > 2 * responses.max + wholeResponseBytesNow()) return false;
+    response.giveBack();
+    response.resize(bytes);
+    return true;
   }
 
   giveBack(): void {

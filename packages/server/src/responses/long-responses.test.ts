@@ -245,3 +245,21 @@ test("H29: a page that can grow sixfold is read only as far as that is reserved"
   await response;
   assert.equal(heldMib(), 2);
 });
+
+test("H43: a large record waits only for its stored size, so a dozen slow lists of them hold up no other", async (t) => {
+  t.after(() => setMemory(memorySizes()));
+  setMemory(memorySizes(512));
+  const { ask, budgets } = setUp();
+  async function* records(memory: ResponseMemory) {
+    for (;;) yield await memory.readPage(1.5 * MIB, 6, async () => BYTES.subarray(0, 1.5 * MIB));
+  }
+  const build = async (memory: ResponseMemory) => {
+    memory.tryView();
+    return { revision: 5, ...(await memory.gather(records(memory), 0)) };
+  };
+  const crowd = Array.from({ length: 13 }, () => ask(0, { name: undefined, build }));
+  t.after(() => crowd.map(({ close }) => close()));
+  for (const { response } of crowd) response.catch(() => {});
+  for (let turns = 0; turns < 20; turns++) await setImmediate();
+  assert.deepEqual([budgets.views.held, budgets.records.waiting], [13, 0]);
+});

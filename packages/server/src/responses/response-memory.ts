@@ -130,7 +130,8 @@ export class ResponseMemory {
     read: (bytesMax: number) => Promise<Page>,
   ): Promise<Page> {
     const { context, taken } = this;
-    const recordBytes = bytesMin > PAGE_BYTES_MIN ? bytesMin * growth : 0;
+    // A single record can't be made smaller. With `growth`, a few slow clients would keep all others waiting.
+    const recordBytes = bytesMin > PAGE_BYTES_MIN ? bytesMin : 0;
     if (recordBytes > 0 && !this.#tryCover(this.#bytes + recordBytes)) {
       if (this.#isSending) await this.#of.records.hold(recordBytes, context.memoryWaitMs());
       else this.#require("records", recordBytes);
@@ -144,9 +145,8 @@ export class ResponseMemory {
       let bytes = Math.floor(Math.min(wanted, PAGE_BYTES));
       while (bytes > VIEW_BYTES && !this.#tryCover(this.#bytes + bytes * growth)) bytes >>= 1;
       this.isFast = bytes > VIEW_BYTES;
-      bytes = Math.max(bytesMin, this.isFast ? bytes : PAGE_BYTES_MIN);
-      this.#pageBytes = bytes > PAGE_BYTES_MIN ? bytes * growth : bytes;
-      return await read(bytes);
+      this.#pageBytes = Math.max(bytesMin, this.isFast ? bytes * growth : PAGE_BYTES_MIN);
+      return await read(Math.max(bytesMin, this.isFast ? bytes : PAGE_BYTES_MIN));
     } finally {
       slot.giveBack();
     }
@@ -192,12 +192,13 @@ export class ResponseMemory {
     this.#bytes = unsentBytes;
     views.resize(views.size, isUnread);
     let left = Math.max(0, unsentBytes + this.#pageBytes - views.size * VIEW_BYTES);
-    for (const held of [records, responses]) {
+    // An encoded record can be larger than what was reserved for it. The next ones then wait for longer.
+    const payer = records.size > 0 ? records : spare;
+    for (const held of [responses, payer === spare ? records : spare]) {
       held.resize(Math.min(held.size, left), isUnread);
       left -= held.size;
     }
-    // This takes the rest whatever its limit says: an encoded page can be larger than what was reserved for it.
-    spare.resize(left, isUnread);
+    payer.resize(left, isUnread);
   }
 
   /** After a shortage: frees what the build has had, and waits for what it lacked, or until `wake`. */

@@ -1,12 +1,13 @@
 /** Records as our API shows them. Reader threads load this module. */
 import { isUtf8 } from "node:buffer";
+import { StringDecoder } from "node:string_decoder";
 import type { ListEntryBody, RecordBody, StoredBody, TxnRecordBody } from "@caucus/api";
 import type { KeyEntry, KeyRecord } from "@caucus/node";
 import { type RowFormat, textRows } from "@caucus/node/page-format";
 
 /** JSON has six bytes for a control character. */
 const JSON_GROWTH = 6;
-const SLICE_LENGTH: number = 16 * 1_024;
+const SLICE_BYTES: number = 16 * 1_024;
 
 /** Bytes in a form that JSON can hold: text if they are valid UTF-8, else base64. */
 export interface TextOrBase64 {
@@ -83,18 +84,21 @@ export const TXN_KEYS: RowFormat = {
 export function* txnItems(entries: readonly KeyEntry[], hasValues: boolean): Generator<Buffer> {
   let text = "";
   for (const [place, entry] of entries.entries()) {
-    const body = txnRecord(entry, hasValues);
-    const { value = "" } = body;
+    const { value } = entry.record;
     text += place > 0 ? "," : "";
-    if (value.length <= SLICE_LENGTH) text += JSON.stringify(body);
+    if (!hasValues || value.length <= SLICE_BYTES)
+      text += JSON.stringify(txnRecord(entry, hasValues));
     else {
-      yield Buffer.from(`${text}{"value":"`);
-      // Half of a surrogate pair is escaped, and a parser joins it to the other half.
-      for (let at = 0; at < value.length; at += SLICE_LENGTH)
-        yield Buffer.from(JSON.stringify(value.slice(at, at + SLICE_LENGTH)).slice(1, -1));
-      text = `",${JSON.stringify({ ...body, value: undefined }).slice(1)}`;
+      const encoding = isUtf8(value) ? "utf-8" : "base64";
+      const decoder = new StringDecoder(encoding);
+      yield Buffer.from(`${text}{"encoding":"${encoding}","value":"`);
+      for (let at = 0; at < value.length; at += SLICE_BYTES) {
+        const slice = decoder.write(value.subarray(at, at + SLICE_BYTES));
+        yield Buffer.from(JSON.stringify(slice).slice(1, -1));
+      }
+      text = `${decoder.end()}",${JSON.stringify(txnRecord(entry, false)).slice(1)}`;
     }
-    if (text.length < SLICE_LENGTH) continue;
+    if (text.length < SLICE_BYTES) continue;
     yield Buffer.from(text);
     text = "";
   }
