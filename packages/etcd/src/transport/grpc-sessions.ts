@@ -3,7 +3,7 @@
 import type { Socket } from "node:net";
 import { MEMORY } from "@caucus/base";
 import { type CallStream, GrpcConnection, type Headers } from "@caucus/grpc";
-import { type Connections, drainOf } from "@caucus/server";
+import { type Connections, drainOf, followQueue } from "@caucus/server";
 import type { Method } from "../calls/method.ts";
 import { Status } from "../calls/status.ts";
 import { unserved } from "../services/methods.ts";
@@ -112,6 +112,7 @@ export class GrpcSessions {
       keepAlive: { intervalMs: patienceMs, timeoutMs: patienceMs },
     });
     this.#connections.set(connection, socket);
+    followQueue(socket, connection);
     if (this.#isDraining) connection.drain();
     drainOf(socket)?.on("drain", () => connection.drain());
   }

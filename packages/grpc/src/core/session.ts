@@ -99,6 +99,11 @@ export class Session {
     return this.#lastId > 0 && this.streamCount === 0;
   }
 
+  /** Whether a message waits for its window, or for the socket. */
+  get hasUnsent(): boolean {
+    return this.#home.streams.values().some(({ unsentBytes }) => unsentBytes > 0);
+  }
+
   get streamCount(): number {
     return this.#home.streams.size;
   }

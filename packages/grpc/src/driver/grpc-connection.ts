@@ -73,6 +73,11 @@ export class GrpcConnection {
     return this.#session.isDraining || this.#socket.destroyed;
   }
 
+  /** Whether a message waits for its window, or for the socket. */
+  get hasUnsent(): boolean {
+    return this.#session.hasUnsent;
+  }
+
   get openCalls(): number {
     return this.#session.streamCount;
   }

@@ -25,6 +25,10 @@ export class RelayStream implements Channel {
     this.remoteAddress = remoteAddress;
   }
 
+  get writableLength(): number {
+    return this.#stream.unsentBytes;
+  }
+
   once(_event: "close", listener: () => void): void {
     this.#listeners.push(listener);
   }

@@ -170,7 +170,7 @@ export class FairSemaphore {
     this.#nextLook ??= setTimeout(() => {
       this.#nextLook = undefined;
       for (const socket of this.#unread.stalled(idleMsMax))
-        if (this.#connectionOf(socket).progress.look(nowMs())) this.add(socket, 0, 0);
+        if (this.#connectionOf(socket).progress.keepsUp(nowMs())) this.add(socket, 0, 0);
       this.#serve();
     }, idleMsMax / 10).unref();
   }
@@ -216,8 +216,9 @@ export class FairSemaphore {
     for (const socket of this.#unread.stalled(idleMsMax)) {
       const connection = this.#connectionOf(socket);
       if (limit === "client" && client !== connection.client) continue;
-      if (connection.progress.look(nowMs)) this.add(socket, 0, 0);
-      if (connection.progress.mayBeReading(nowMs)) continue;
+      const keepsUp = connection.progress.keepsUp(nowMs);
+      if (keepsUp) this.add(socket, 0, 0);
+      if (keepsUp || connection.progress.mayBeReading(nowMs)) continue;
       this.ended++;
       const message = "closed a connection because its client reads nothing";
       this.#warn(message, connection.client, this.#describe(limit));

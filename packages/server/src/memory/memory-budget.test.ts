@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import { test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { MemoryBudget } from "./memory-budget.ts";
+import { followQueue } from "./read-progress.ts";
 import { Reservation } from "./reservation.ts";
 
 class FakeSocket extends EventEmitter {}
@@ -150,4 +151,24 @@ test("H29: a client that stopped reading long ago makes nobody wait", (t) => {
   _handle.bytesWritten = 4_000_000;
   for (; time.nowMs < 51_000; time.nowMs += 500) t.mock.timers.tick(500);
   assert.ok(new Reservation(room, connectionOf("b")).tryHold(60));
+});
+
+test("H29: a client that has taken everything is not idle, however long the node takes for the next part", () => {
+  for (const layer of ["socket", "queue"] as const) {
+    const { room, time } = harness(5_000);
+    const [socket, queue] = [
+      Object.assign(connectionOf("a") as Omit<Socket, "writableLength">, { writableLength: 0 }),
+      { hasUnsent: false },
+    ];
+    followQueue(socket, queue);
+    new Reservation(room, socket).send(60);
+    const isClosedLater = () => {
+      time.nowMs += 5_001;
+      return new Reservation(room, connectionOf("b")).tryHold(60);
+    };
+    assert.ok(!isClosedLater() && !isClosedLater());
+    if (layer === "socket") socket.writableLength = 1;
+    else queue.hasUnsent = true;
+    assert.ok(isClosedLater(), layer);
+  }
 });

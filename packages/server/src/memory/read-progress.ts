@@ -16,8 +16,17 @@ export interface Channel {
   readonly remoteAddress?: string | undefined;
   /** How much of its output the client has taken. A socket is asked in another way. */
   readonly flushedBytes?: number;
+  /** How much of its output waits for the client. */
+  readonly writableLength?: number;
   destroy(): unknown;
   once(event: "close", listener: () => void): unknown;
+}
+
+const queues = new WeakMap<Channel, { readonly hasUnsent: boolean }>();
+
+/** For a protocol that queues output above its socket, as HTTP/2 does while a window is closed. */
+export function followQueue(socket: Channel, queue: { readonly hasUnsent: boolean }): void {
+  queues.set(socket, queue);
 }
 
 export class ReadProgress {
@@ -37,6 +46,13 @@ export class ReadProgress {
     const untilMs = Math.max(nowMs, this.#readingUntilMs) + bytes / BYTES_PER_MS;
     this.#readingUntilMs = Math.min(untilMs, nowMs + READING_MS_MAX);
     return true;
+  }
+
+  /** Like `look`. A client that has taken everything keeps up too, however long this node takes for the next part. */
+  keepsUp(nowMs: number): boolean {
+    const channel = this.#channel;
+    const hasAll = channel.writableLength === 0 && queues.get(channel)?.hasUnsent !== true;
+    return this.look(nowMs) || hasAll;
   }
 
   /** Whether a slow client may still be busy with what had been accepted at the last look. */
