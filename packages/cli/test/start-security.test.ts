@@ -127,6 +127,7 @@ test("options that do not fit together, and unusable files, are refused", async 
     [["--client-cert-auth"], WITH_SECRET, /--client-cert-auth needs --client-ca-file/],
     [["--tls-min-version=1.3"], {}, /--tls-min-version needs a secret/],
     [["--plain-http-networks=10.0.0.0/8"], {}, /--plain-http-networks needs a secret/],
+    [["--plain-http-networks=0.0.0.0/0"], WITH_SECRET, /in the clear from everywhere/],
     [["--plain-http-networks=10.0.0.1"], WITH_SECRET, /must be networks like .*not "10.0.0.1"/],
     [
       ["--plain-http-networks=10.0.0.0/8", "--client-cert-auth", "--client-ca-file", junk],

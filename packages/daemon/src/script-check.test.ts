@@ -27,6 +27,7 @@ test("V34: a script passes with exit code 0, warns with 1, and is critical other
       output: "a\nb\nc\n",
     })),
   );
+  assert.deepEqual(await shell("kill -9 $$"), { status: "critical", output: "ended by SIGKILL" });
 });
 
 test("V34: no shell reads the arguments, and the input is empty", async () => {

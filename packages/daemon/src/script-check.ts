@@ -18,7 +18,7 @@ export const runScript: RunScript = async (args, timeoutMs, signal) => {
     const output = `${writtenBytes > kept.length ? cut : ""}${kept}`;
     if (end.kind === "exit") {
       const status = end.code === 0 ? "passing" : end.code === 1 ? "warning" : "critical";
-      return { status, output, gone };
+      return { status, output: output || (end.signal ? `ended by ${end.signal}` : ""), gone };
     }
     const late = `Timed out (${durationText(timeoutMs * 1e6)}) running check`;
     const text = output === "" ? late : `${late}\n\n${output}`;

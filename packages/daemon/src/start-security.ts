@@ -144,7 +144,9 @@ async function refuseOpenAgent(addresses: Addresses, plain: readonly IpNetwork[]
   const api = await firstBeyondLoopback(listenersOf(addresses).api, isPlain);
   if (api === undefined) return;
   throw invalid(
-    `an agent secret can't issue a certificate for ${api}: serve clients on loopback (--listen 127.0.0.1:PORT --gossip-addr ${api}), add --tls-cert-file and --tls-key-file, or use the cluster secret; for containers on a bridge, name its network in --plain-http-networks`,
+    plain.length > 0
+      ? `an agent secret can't issue a certificate for ${api}, which lies in none of --plain-http-networks; add its network, or listen elsewhere`
+      : `an agent secret can't issue a certificate for ${api}: serve clients on loopback (--listen 127.0.0.1:PORT --gossip-addr ${api}), add --tls-cert-file and --tls-key-file, or use the cluster secret; for containers on a bridge, name its network in --plain-http-networks`,
   );
 }
 
@@ -158,6 +160,10 @@ function dialedHosts(addresses: Addresses, plain: readonly IpNetwork[]): string[
 
 function networkOf(text: string): IpNetwork {
   const network = parseNetwork(text.trim());
+  if (network !== undefined && text.trim().endsWith("/0"))
+    throw invalid(
+      `--plain-http-networks ${text} would take tokens in the clear from everywhere; name the network of a bridge`,
+    );
   if (network !== undefined) return network;
   throw invalid(
     `--plain-http-networks must be networks like 172.17.0.0/16 or fd00::/64, not ${JSON.stringify(text)}`,

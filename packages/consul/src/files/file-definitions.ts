@@ -248,7 +248,7 @@ function checkIn(fields: Fields, id: string, name: string, report: FileReport): 
   const output =
     setting === undefined
       ? "Caucus runs a check with args only if its node has --local-script-checks"
-      : `Caucus does not run a check with ${setting}; replace it with one of HTTP, TCP or gRPC, or send heartbeats to one with a TTL`;
+      : `Caucus does not run a check with ${setting}; replace it with one of HTTP, TCP, gRPC or args, or send heartbeats to one with a TTL`;
   report.differs(`the check ${quote(id)} counts as critical. ${output}`);
   return newCheck({ id: checkedId(id), name, type: "manual", notes: fields.text("Notes"), output });
 }

@@ -37,7 +37,7 @@ export const REGISTRY_SCHEMA = {
   },
   localScriptChecks: {
     type: "flag",
-    doc: "Runs the checks with args in this node's configuration file and in --consul-config-dir, as the node's user. Whoever may write those files can then run programs. No API accepts such a check.",
+    doc: "Runs the checks with args in this node's configuration file and in --consul-config-dir, as the node's user. Whoever may write those files can then run programs. No API can make a node run one.",
   },
 } as const satisfies AnySchema;
 

@@ -60,6 +60,9 @@ export function judgeOwnCertificate(reason: string): Verdict | undefined {
 /** V31. Undefined for a warning about anything else. */
 export function judgeConsulFiles(reason: string): Verdict | undefined {
   if (!reason.startsWith(OF_CONSUL_FILES)) return undefined;
+  // Without its check, an instance would look healthy.
+  if (reason.includes("only if its node has --local-script-checks"))
+    return warning(reason, "restart the node with --local-script-checks");
   return / is critical\b/.test(reason)
     ? problem(reason, 'correct the file, and run "consul reload"')
     : warning(
