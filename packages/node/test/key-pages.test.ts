@@ -1,7 +1,7 @@
 /** What a member answers from memory is what its database has. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { createSeededRng, encodeUtf8, nextInteger, setMemoryShare } from "@caucus/base";
+import { createSeededRng, encodeUtf8, memorySizes, nextInteger, setMemory, setMemoryShare } from "@caucus/base";
 import { scaled } from "@caucus/base/testing";
 import {
   entriesOf,
@@ -430,7 +430,9 @@ test("N363: counts outlive the rows, also when the memory guard takes all of tho
   fill("k", 2_000);
   await misses(under("k"));
   await count(under("k"));
-  t.after(() => setMemoryShare(1));
+  t.after(() => [setMemory(memorySizes()), setMemoryShare(1)]);
+  // A 16th of this is less than one page.
+  setMemory({ ...memorySizes(), pages: 100_000 });
   setMemoryShare(0);
   pages.shrink();
   assert.equal(await misses(under("k")), 20);
