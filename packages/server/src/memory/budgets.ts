@@ -52,21 +52,25 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
   });
   const budget = (of: string, max: number): MemoryBudget =>
     new MemoryBudget(limits(of, max, max / 2));
-  // With fewer near the limit, short lists would wait for slow downloads.
   const places = (
     of: string,
     bytes: number,
     clientBytes: number,
     bytesEach: number,
-  ): FairSemaphore =>
-    new FairSemaphore({
-      ...limits(of, bytes / bytesEach, clientBytes / bytesEach),
-      bytesEach,
-      isGuarded: bytesEach === SLOT_BYTES,
-    });
+  ): SemaphoreOptions => ({
+    ...limits(of, bytes / bytesEach, clientBytes / bytesEach),
+    bytesEach,
+  });
+  const slots = (of: string, bytes: number): FairSemaphore =>
+    new FairSemaphore(places(of, bytes, bytes / 2, SLOT_BYTES));
+  // With fewer near the limit, short lists would wait for slow downloads.
+  const unguarded = (options: SemaphoreOptions): FairSemaphore =>
+    new FairSemaphore({ ...options, isGuarded: false });
   const { anonymous, anonymousLists, answers, events, forwarded, gathered, lists } = MEMORY;
   const passedOn = "responses that this agent passes on";
-  const downloads = places(passedOn, forwarded, clientShareOf(forwarded), DOWNLOAD_BYTES);
+  const downloads = unguarded(
+    places(passedOn, forwarded, clientShareOf(forwarded), DOWNLOAD_BYTES),
+  );
   const spare = new FairSemaphore({
     ...limits("gathered lists", gathered, gathered),
     idleMsMax: SPARE_IDLE_MS,
@@ -79,10 +83,10 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
     responses: budget(`large unread responses${whose}`, responseBytes),
     events: budget(`unread events${whose}`, events),
     downloads,
-    views: places(`streamed lists${whose}`, listBytes, clientListBytes, VIEW_BYTES),
+    views: unguarded(places(`streamed lists${whose}`, listBytes, clientListBytes, VIEW_BYTES)),
     records: new FairSemaphore(limits(`pages of lists${whose}`, listBytes, clientListBytes)),
-    slots: places(`reads of lists${whose}`, 2 * listBytes, listBytes, SLOT_BYTES),
-    lateSlots: places(`reads of long lists${whose}`, listBytes, listBytes / 2, SLOT_BYTES),
+    slots: slots(`reads of lists${whose}`, 2 * listBytes),
+    lateSlots: slots(`reads of long lists${whose}`, listBytes),
     spare,
   });
   const requests = requestBytesMax === REQUEST_BYTES_MAX ? MEMORY.requests : 4 * requestBytesMax;

@@ -193,8 +193,8 @@ export class ResponseMemory {
     views.resize(views.size, isUnread);
     let left = Math.max(0, unsentBytes + this.#pageBytes - views.size * VIEW_BYTES);
     // An encoded record can be larger than what was reserved for it. The next ones then wait for longer.
-    const payer = records.size > 0 ? records : spare;
-    for (const held of [responses, payer === spare ? records : spare]) {
+    const [payer, other] = records.size > 0 ? [records, spare] : [spare, records];
+    for (const held of [responses, other]) {
       held.resize(Math.min(held.size, left), isUnread);
       left -= held.size;
     }

@@ -75,9 +75,13 @@ export class WatchWriter {
     if (message.kind !== "events" || message.isLast)
       return this.#parted?.watch !== watch && this.defers(resume);
     if (!this.#parting.acquire(watch, resume)) return true;
-    const reservation =
-      this.#parted?.reservation ?? new Reservation(this.#budget, this.#exchange.socket);
-    this.#parted ??= { watch, joined: [], bytes: 0, reservation, after: [] };
+    this.#parted ??= {
+      watch,
+      joined: [],
+      bytes: 0,
+      reservation: new Reservation(this.#budget, this.#exchange.socket),
+      after: [],
+    };
     if (watch.takesFragments) return false;
     // A client that does not read must not have the turn that all others wait for.
     if (this.#unread > 0) this.#afterUnread = resume;
