@@ -29,7 +29,13 @@ export {
 export { HostCache } from "./host-cache.ts";
 export { everySecond, untilMultipleMs } from "./housekeeping.ts";
 export { formatIp, isLoopback, parseIp } from "./ip-address.ts";
-export { type IpNetwork, parseNetwork, parseNetworkAddress } from "./ip-network.ts";
+export {
+  type IpNetwork,
+  isInNetwork,
+  parseNetwork,
+  parseNetworkAddress,
+  prefixBits,
+} from "./ip-network.ts";
 export { listenError, listenFailureText } from "./listen-error.ts";
 export {
   LOG_LEVELS,

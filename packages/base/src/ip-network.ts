@@ -12,15 +12,12 @@ const MAPPED = "1".repeat(16).padStart(96, "0");
 /** Parses a network in CIDR notation, such as `10.0.0.0/8` or `fd00::/8`. Undefined if `text` is none. */
 export function parseNetwork(text: string): IpNetwork | undefined {
   const [, base = "", length] = /^([^/]+)\/(0|[1-9]\d{0,2})$/.exec(text) ?? [];
-  const hostBits = 8 * (parseIp(base)?.length ?? Number.NaN) - Number(length);
-  if (!(hostBits >= 0)) return undefined;
-  const prefix = bitsOf(base)?.slice(0, 128 - hostBits) ?? "";
+  const prefix = prefixBits(base, Number(length));
+  if (prefix === undefined) return undefined;
   return {
     has(ip) {
-      const bits = bitsOf(ip.replace(/%.*/, ""));
-      return (
-        bits?.startsWith(prefix) === true && bits.startsWith(MAPPED) === prefix.startsWith(MAPPED)
-      );
+      const bits = prefixBits(ip.replace(/%.*/, ""));
+      return bits !== undefined && isInNetwork(prefix, bits);
     },
   };
 }
@@ -34,7 +31,19 @@ export function parseNetworkAddress(text: string): Address | undefined {
   return parseNetwork(host) && { host, port: address.port };
 }
 
-function bitsOf(ip: string): string | undefined {
-  const bits = parseIp(ip)?.map((octet) => octet.toString(2).padStart(8, "0"));
-  return bits?.join("").padStart(128, MAPPED);
+/**
+ * The first `length` bits of an address, by default all. IPv4 counts as mapped into IPv6. Undefined if `ip` is no
+ * address, or has fewer bits.
+ */
+export function prefixBits(ip: string, length?: number): string | undefined {
+  const bits = parseIp(ip)
+    ?.map((octet) => octet.toString(2).padStart(8, "0"))
+    .join("");
+  if (bits === undefined || (length ?? 0) > bits.length) return undefined;
+  return (bits.length === 32 ? MAPPED : "") + bits.slice(0, length);
+}
+
+/** Both are from {@link prefixBits}. An IPv6 network such as ::/0 does not have IPv4 along with it. */
+export function isInNetwork(prefix: string, bits: string): boolean {
+  return bits.startsWith(prefix) && bits.startsWith(MAPPED) === prefix.startsWith(MAPPED);
 }

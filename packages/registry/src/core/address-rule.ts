@@ -1,5 +1,5 @@
 /** V8: the addresses to which checks may connect. */
-import { CaucusError, parseIp } from "@caucus/base";
+import { CaucusError, isInNetwork, prefixBits } from "@caucus/base";
 
 /** Returns why no check may connect to an IP address, or undefined if one may. */
 export type AddressRule = (ip: string) => string | undefined;
@@ -34,9 +34,7 @@ export function addressRule(networks: readonly string[], allowsLinkLocal: boolea
     if (!allowsLinkLocal && isIn(GUARDED, inner)) {
       return `${ip} is link-local or a cloud's metadata service; checks go there only with --check-link-local`;
     }
-    // An IPv6 network such as ::/0 does not open IPv4 along with it.
-    const ofFamily = allowed.filter((each) => each.startsWith(MAPPED) === bits.startsWith(MAPPED));
-    if (allowed.length === 0 || isIn(ofFamily, bits)) return undefined;
+    if (allowed.length === 0 || allowed.some((each) => isInNetwork(each, bits))) return undefined;
     return `${ip} is outside of this node's --check-networks`;
   };
 }
@@ -48,13 +46,10 @@ function isIn(prefixes: readonly string[], bits: string): boolean {
 /** The bits that the addresses of a network share. IPv4 counts as mapped into IPv6. */
 function prefixOf(network: string): string {
   const [, ip = "", length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(network) ?? [];
-  const bits = parseIp(ip)
-    ?.map((octet) => octet.toString(2).padStart(8, "0"))
-    .join("");
-  if (bits === undefined || Number(length) > bits.length) {
+  const bits = prefixBits(ip, length === undefined ? undefined : Number(length));
+  if (bits === undefined) {
     const message = `--check-networks must be IP addresses or networks such as 10.0.0.0/8, not ${JSON.stringify(network)}`;
     throw new CaucusError("invalid_argument", message);
   }
-  const mapping = bits.length === 32 ? "1".repeat(16).padStart(96, "0") : "";
-  return mapping + bits.slice(0, Number(length ?? bits.length));
+  return bits;
 }
