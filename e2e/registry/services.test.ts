@@ -165,6 +165,20 @@ test("the commands change the registry, and print users' text as text", async ()
   assert.equal((await service("register fenced --lock job --lock-token 5")).code, 12);
 });
 
+test("service show has the time of each check, and the check that causes a status", async () => {
+  const ttl = { ttlMs: 600_000 };
+  await client.services.register("pg", { checks: [ttl, ttl] });
+  await client.services.heartbeat({ service: "pg", id: "pg" }, { check: "service:pg:1" });
+  const { out } = await eventually("the result", async () => {
+    const ran = await service("show pg");
+    return ran.out.includes("service:pg:1 is passing") && ran;
+  });
+  const timeOf = (row: string) => new RegExp(`^(\\S+) +one +pg +${row}`, "m").exec(out)?.[1];
+  const passed = timeOf("critical +check service:pg:2 is still critical; check service:pg:1 is");
+  assert.match(out, new RegExp(`^one +pg +service:pg:1 +passing +${passed}$`, "m"));
+  assert.match(out, new RegExp(`^one +pg +service:pg:2 +critical +${timeOf("registered")}$`, "m"));
+});
+
 test("a command is registered for as long as it lives", async () => {
   const run = (name: string, ...argv: readonly string[]) =>
     startCaucus([

@@ -41,6 +41,7 @@ import {
   revisionAtSchema,
   revokeLeaseSchema,
   revokeTokenSchema,
+  serviceAnswer,
   serviceHistorySchema,
   serviceMessageSchema,
   showLeaseSchema,
@@ -153,7 +154,8 @@ const history = serviceHistorySchema.response[200];
 const SERVICE_INTERFACES: Interfaces = [
   ["ServiceCheck", service.properties.instances.items.properties.checks.items],
   ["ServiceInstance", service.properties.instances.items],
-  ["ServiceSummary", listServicesSchema.response[200].properties.services.items],
+  ["ServiceSummary", serviceAnswer],
+  ["FoundService", listServicesSchema.response[200].properties.services.items],
   ["ServicePage", listServicesSchema.response[200]],
   ["InstancePage", service],
   ["ServiceMessage", serviceMessageSchema],

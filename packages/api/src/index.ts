@@ -151,7 +151,13 @@ export {
   showServiceSchema,
   watchServicesSchema,
 } from "./services.ts";
-export type { CheckBody, InstanceBody, RegistryNodeBody, ServiceBody } from "./services-parts.ts";
+export {
+  type CheckBody,
+  type InstanceBody,
+  type RegistryNodeBody,
+  type ServiceBody,
+  serviceAnswer,
+} from "./services-parts.ts";
 export { closeSessionSchema, openSessionSchema } from "./sessions.ts";
 export {
   RENEWED_PER_MESSAGE_MAX,

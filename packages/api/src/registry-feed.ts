@@ -18,6 +18,7 @@ const ranges = {
 export const registryFeedSchema = {
   tags,
   summary: "Get the next page of updates for an agent's copy of the service registry.",
+  description: "Checks have their dates only if the header `Caucus-Known-Level` is at least 16.",
   querystring: bodyOf([], {
     cursor: text("That of the last page, in base64url. Default: the beginning."),
     rights_version: {

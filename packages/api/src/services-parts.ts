@@ -1,5 +1,5 @@
 /** What the routes of the service registry take and show. */
-import { answerOf, bodyOf, optionalString } from "./body.ts";
+import { answerOf, bodyOf, optionalString, withOptional } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 
 export const text = (description: string) => ({ type: "string", description }) as const;
@@ -57,19 +57,26 @@ export const givenInstance = bodyOf([], {
 
 export type GivenInstanceBody = FromSchema<typeof givenInstance>;
 
-export const checkAnswer = answerOf({
-  id: string,
-  name: string,
-  notes: string,
-  type: { type: "string", enum: ["ttl", "http", "tcp", "grpc", "manual"] },
-  target: text(
-    "Of a URL, neither the credentials nor the query are shown. A script check has the type ttl, and the target `script`.",
-  ),
-  interval_ms: integer("Between two probes, or the time to live."),
-  status,
-  output: text("Of the result that last changed the status."),
-  of_node: flag("Whether it is a check of the node, which counts for all its instances."),
-});
+const since = integer(
+  "When it got this status, in ms since 1970. Absent if that was below state level 16, and at a node of 0.10.",
+);
+
+export const checkAnswer = withOptional(
+  { since_ms: since },
+  {
+    id: string,
+    name: string,
+    notes: string,
+    type: { type: "string", enum: ["ttl", "http", "tcp", "grpc", "manual"] },
+    target: text(
+      "Of a URL, neither the credentials nor the query are shown. A script check has the type ttl, and the target `script`.",
+    ),
+    interval_ms: integer("Between two probes, or the time to live."),
+    status,
+    output: text("Of the result that last changed the status."),
+    of_node: flag("Whether it is a check of the node, which counts for all its instances."),
+  },
+);
 
 const instanceFields = answerOf({
   service: string,
@@ -117,6 +124,16 @@ export const serviceAnswer = {
   properties: { ...serviceFields.properties, hidden },
 } as const;
 
+export const foundServiceAnswer = withOptional(
+  {
+    hidden,
+    exact: flag(
+      "With `search`: whether that is the whole of one of the texts in which it was sought.",
+    ),
+  },
+  serviceFields.properties,
+);
+
 const nodeFields = answerOf({
   name: string,
   address: string,
@@ -149,7 +166,7 @@ export const eventAnswer = answerOf({
   node: string,
   service: { ...optionalString, description: "Null if it concerns the node, like `id`." },
   id: optionalString,
-  reason: string,
+  reason: text("For people. Of several checks, it names first one that causes the status."),
 } as const);
 
 export type CheckBody = FromSchema<typeof checkAnswer>;

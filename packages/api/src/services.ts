@@ -7,6 +7,7 @@ import { answerOrProblem, problemResponses } from "./problem.ts";
 import {
   cutOff,
   eventAnswer,
+  foundServiceAnswer,
   givenInstance,
   index,
   instanceAnswer,
@@ -85,7 +86,7 @@ export const listServicesSchema = {
   querystring: bodyOf([], {
     prefix: text("Only names that begin with this."),
     search: text(
-      "Only services with this text in the name, or in the id, node, ADDRESS:PORT or a tag of an instance. Case does not matter.",
+      "Only services with this text in the name, or in the id, node, ADDRESS:PORT or a tag of an instance. Case does not matter, in any script.",
     ),
     hidden: { ...hidden, description: "Also list the services whose instances are all hidden." },
     after: text("Only names after this one."),
@@ -93,7 +94,12 @@ export const listServicesSchema = {
     consistency,
     ...waiting,
   }),
-  response: answer("One page.", { services: listOf(serviceAnswer), more, index, cut_off: cutOff }),
+  response: answer("One page.", {
+    services: listOf(foundServiceAnswer),
+    more,
+    index,
+    cut_off: cutOff,
+  }),
 } as const;
 
 const instancePage = answerOf({

@@ -106,7 +106,7 @@ export { Semaphore } from "./semaphore.ts";
 export { shellWord } from "./shell-word.ts";
 export { SlabPool } from "./slab-pool.ts";
 export { finishSteps, type Steps, takeSteps } from "./steps.ts";
-export { compareTexts, END_TEXT, latin1, lowerBound } from "./text-order.ts";
+export { compareTexts, END_TEXT, latin1, lowerBound, searchForm } from "./text-order.ts";
 export { decodeLines, decodeText } from "./text-reader.ts";
 export { type Allowance, TokenBucket, TokenBuckets } from "./token-bucket.ts";
 export { parseU64 } from "./unsigned.ts";

@@ -15,6 +15,14 @@ export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : Number(a > b);
 }
 
+/**
+ * The form in which a search compares texts: without case, in any script, and with composed accents. It ends
+ * in capitals, because the lower case of a sigma depends on its place in the word.
+ */
+export function searchForm(text: string): string {
+  return text.toLowerCase().toUpperCase().normalize();
+}
+
 /** Returns the position of the first text that is not below `bound`. `ordered` must be sorted. */
 export function lowerBound(ordered: readonly string[], bound: string): number {
   let low = 0;

@@ -38,6 +38,7 @@ export type {
 } from "./answers/cluster-answers.ts";
 export type { ThrottleView, TopView, TrafficView, UsageView } from "./answers/load-answers.ts";
 export type {
+  FoundService,
   OwnNode,
   ServiceEvent,
   ServiceInstance,

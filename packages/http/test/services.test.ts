@@ -355,6 +355,43 @@ test("a search finds a service by its name, and by the id, node, address or tag 
   await call("GET /api/services/sought?available=true&hidden=true", undefined, 400);
 });
 
+test("a search ignores case in any script, and marks the services that have exactly its text", async () => {
+  for (const [name, address] of [
+    ["Ärzte", "127.7.0.160"],
+    ["Платежи", "127.7.0.1"],
+    ["ΟΔΟΣΗΜΑ", "127.7.0.12"],
+  ] as const)
+    await call(`PUT /api/services/${encodeURIComponent(name)}/instances/${address.slice(8)}`, { address, port: 80 });
+  for (const [text, ...expected] of [
+    ["Ärzte", "Ärzte true"],
+    ["a\u0308RZ", "Ärzte false"],
+    ["платежи", "Платежи true"],
+    ["ΟΔΟΣ", "ΟΔΟΣΗΜΑ false"],
+    ["127.7.0.1", "Ärzte false", "ΟΔΟΣΗΜΑ false", "Платежи true"],
+    ["127.7.0.12:80", "ΟΔΟΣΗΜΑ true"],
+  ]) {
+    const { services } = await call(`GET /api/services?search=${encodeURIComponent(`${text}`)}`);
+    assert.deepEqual(
+      services.map((each) => `${each.name} ${Object(each).exact}`),
+      expected,
+    );
+  }
+});
+
+test("a check has the date of its event, and the same registration again wakes nobody", async () => {
+  const put = async (Status: string) => {
+    const Check = { Name: "disk", ServiceID: "dated", Status };
+    const body = { Node: "dated", Address: "192.0.2.1", Service: { Service: "dated" }, Check };
+    await node.api.send("PUT", "/v1/catalog/register", {}, JSON.stringify(body));
+    const { index, instances } = await call("GET /api/services/dated");
+    const { events } = await call("GET /api/registry/history?service=dated");
+    assert.equal(instances[0]?.checks?.[0]?.since_ms, Object(events[0]).at_ms);
+    return index;
+  };
+  await put("passing");
+  assert.equal(await put("critical"), await put("critical"));
+});
+
 test("the keys that Consul's sessions hold are listed as locks, page by page", async () => {
   const put = async (path: string) => (await node.api.send("PUT", `/v1/${path}`, {}, "{}")).json();
   for (const keys of [["a", "b"], [], ["c"]]) {
@@ -375,10 +412,12 @@ test("the keys that Consul's sessions hold are listed as locks, page by page", a
 
 test("from state level 15, the event of a check that was set names its status", async () => {
   await using old = await startRegistryNode({}, 14);
+  await using later = await startRegistryNode({}, 15);
   const body = { Node: "set", Address: "192.0.2.1", Check: { Name: "power", Status: "warning" } };
   for (const [{ api }, reason] of [
     [old, "check power was set"],
-    [node, "check power was set to warning"],
+    [later, "check power was set to warning"],
+    [node, "check power is warning"],
   ] as const) {
     await api.send("PUT", "/v1/catalog/register", {}, JSON.stringify(body));
     assert.equal(

@@ -186,6 +186,7 @@ export {
   type FeedPage,
   mustLoad,
   readFeedPage,
+  undatedRows,
 } from "./core/registry/registry-feed.ts";
 export {
   changesRegistry,

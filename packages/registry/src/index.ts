@@ -15,6 +15,8 @@ export {
   type RegistryCommand,
   type RegistryEvent,
   type RegistryNode,
+  STATE_LEVEL,
+  undatedRows,
 } from "@caucus/kv";
 export { isImplicit, isOwnApi, MEMBERS } from "./core/announced.ts";
 export type { Catalog, CatalogChange } from "./core/catalog.ts";

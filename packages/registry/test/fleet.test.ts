@@ -159,6 +159,13 @@ test("V24: a further load waits until another has ended or stalled, or its own t
 
 test("V22: below state level 12, a member gives an agent without gossip no page", async () => {
   const feed = new FleetFeed(Object({ access: { level: 11 } }), Object({ cluster: () => "c" }));
-  const read = { connection: {}, cursor: FEED_START, rightsVersion: 0, waitMs: 0, onClose() {} };
+  const read = {
+    connection: {},
+    cursor: FEED_START,
+    readsDates: true,
+    rightsVersion: 0,
+    waitMs: 0,
+    onClose() {},
+  };
   await assert.rejects(feed.read(read), /level 11, and agents without gossip need 12/);
 });

@@ -10,6 +10,10 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     kv("core/registry/node-commands", "if (index === ifIndex)", "if (true)"),
   ),
   mutant(
+    "return of a node dates its checks anew",
+    kv("core/registry/registry-changes", " || isReturn", ""),
+  ),
+  mutant(
     "late claim takes effect",
     kv("core/registry/node-commands", "(before?.version ?? 0) !== ifVersion", "false"),
   ),

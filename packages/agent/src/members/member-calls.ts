@@ -5,6 +5,8 @@ import {
   commandError,
   FOR_CONSUL_HEADER,
   INVALID_CREDENTIAL,
+  KNOWN_LEVEL_HEADER,
+  KNOWN_STATE_LEVEL,
 } from "@caucus/node";
 import { CLUSTER_HEADER } from "./forwarded-headers.ts";
 import { ANSWERED_MS } from "./gossiped-members.ts";
@@ -175,6 +177,7 @@ export class MemberCalls {
     if (bearer !== undefined) headers["authorization"] = `Bearer ${bearer}`;
     if (BEARER.test(agentToken)) headers[AGENT_TOKEN_HEADER] = agentToken;
     if (isOfConsul === true) headers[FOR_CONSUL_HEADER] = "true";
+    if (kind === "feed") headers[KNOWN_LEVEL_HEADER] = String(KNOWN_STATE_LEVEL);
     const leastMs = (listed ? FLEET_TIMEOUTS_MS : TIMEOUTS_MS)[kind];
     const exchange = new MemberExchange(member, {
       path,

@@ -25,6 +25,8 @@ export interface ServiceCheck {
   readonly output: string;
   /** Whether it is a check of the node, which counts for all its instances. */
   readonly ofNode: boolean;
+  /** When it got this status, in ms since 1970. Absent if that was below state level 16, and at a node of 0.10. */
+  readonly sinceMs: number | undefined;
 }
 export const readServiceCheck: Read<ServiceCheck> = objectOf({
   id: ["id", text],
@@ -36,6 +38,7 @@ export const readServiceCheck: Read<ServiceCheck> = objectOf({
   status: ["status", oneOf("passing", "warning", "critical")],
   output: ["output", text],
   ofNode: ["of_node", boolean],
+  sinceMs: ["since_ms", optional(number)],
 });
 
 export interface ServiceInstance {
@@ -104,9 +107,36 @@ export const readServiceSummary: Read<ServiceSummary> = objectOf({
   hidden: ["hidden", optional(number)],
 });
 
+export interface FoundService {
+  /** In lower case. */
+  readonly name: string;
+  /** Rises with every change of this answer, and is the same on all nodes. */
+  readonly index: number;
+  /** Instances with this status. */
+  readonly passing: number;
+  readonly warning: number;
+  readonly critical: number;
+  /** Those of its instances; at most 64. */
+  readonly tags: readonly string[];
+  /** Further instances, which are hidden because their node has been down for long. Absent if 0. */
+  readonly hidden: number | undefined;
+  /** With `search`: whether that is the whole of one of the texts in which it was sought. */
+  readonly exact: boolean | undefined;
+}
+export const readFoundService: Read<FoundService> = objectOf({
+  name: ["name", text],
+  index: ["index", number],
+  passing: ["passing", number],
+  warning: ["warning", number],
+  critical: ["critical", number],
+  tags: ["tags", listOf(text)],
+  hidden: ["hidden", optional(number)],
+  exact: ["exact", optional(boolean)],
+});
+
 /** One page. */
 export interface ServicePage {
-  readonly services: readonly ServiceSummary[];
+  readonly services: readonly FoundService[];
   /** Whether another page follows. */
   readonly more: boolean;
   /** Rises with every change of this answer, and is the same on all nodes. */
@@ -115,7 +145,7 @@ export interface ServicePage {
   readonly cutOff: boolean;
 }
 export const readServicePage: Read<ServicePage> = objectOf({
-  services: ["services", listOf(readServiceSummary)],
+  services: ["services", listOf(readFoundService)],
   more: ["more", boolean],
   index: ["index", number],
   cutOff: ["cut_off", boolean],
@@ -313,6 +343,7 @@ export interface ServiceEvent {
   /** Undefined if it concerns the node, like `id`. */
   readonly service: string | undefined;
   readonly id: string | undefined;
+  /** For people. Of several checks, it names first one that causes the status. */
   readonly reason: string;
 }
 export const readServiceEvent: Read<ServiceEvent> = objectOf({

@@ -1,6 +1,7 @@
 /** The service registry, one call at a time. Nothing here sends heartbeats by itself. */
 import type { Read } from "../answers/json.ts";
 import {
+  type FoundService,
   type HeartbeatReceipt,
   type InstancePage,
   type InstanceReceipt,
@@ -15,7 +16,6 @@ import {
   type ServiceEvent,
   type ServiceInstance,
   type ServiceNode,
-  type ServiceSummary,
 } from "../answers/service-answers.ts";
 import type { CallOptions } from "../client-config.ts";
 import { RequestLoop } from "../requests/request-loop.ts";
@@ -41,12 +41,12 @@ type Reads<Fields = object> = With<Fields> & Pick<DiscoverOptions, "consistency"
 /** Lists are whole: each of their pages gets the timeout. */
 export interface ServiceCalls {
   /**
-   * `search` finds a text in the name, or in the id, node, address or a tag of an instance. `hidden` adds
-   * the services whose instances are all hidden.
+   * `search` finds a text in the name, or in the id, node, address or a tag of an instance, and the
+   * services with an `exact` match come first. `hidden` adds the services whose instances are all hidden.
    */
   list(
     options?: Reads<{ prefix: string; search: string; hidden: boolean }>,
-  ): Promise<readonly ServiceSummary[]>;
+  ): Promise<readonly FoundService[]>;
   /**
    * Its instances with their checks, also those that are critical unless `available` is true. `hidden`
    * gives instead those whose nodes have been down for long.
@@ -119,7 +119,7 @@ export function servicesOf(loop: RequestLoop): ServiceCalls {
         (page) => page.services,
         byName,
         call,
-      ),
+      ).then(exactFirst),
     async show(service, { available, consistency, hidden, tags, ...call } = {}) {
       const query = { available, consistency, hidden, tag: tags };
       const { more: _, ...whole } = await readInstances(
@@ -171,6 +171,11 @@ export function servicesOf(loop: RequestLoop): ServiceCalls {
     },
     watch: (options) => watchServices(loop.unqueued, options),
   };
+}
+
+/** The pages themselves are in the order of names, so that a change between two of them loses no service. */
+function exactFirst(services: readonly FoundService[]): readonly FoundService[] {
+  return services.toSorted((a, b) => Number(b.exact === true) - Number(a.exact === true));
 }
 
 const NODES = "/api/registry/nodes";

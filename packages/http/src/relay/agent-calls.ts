@@ -1,7 +1,7 @@
 /** The calls that an agent without gossip makes on its relay in its own name (docs/wire/relay.md). */
 import { FLEET_FEED } from "@caucus/agent";
-import { toHave } from "@caucus/node";
-import { encodeSharedPage, FEED_CURSOR, FEED_START } from "@caucus/registry";
+import { KNOWN_LEVEL_HEADER, toHave } from "@caucus/node";
+import { encodeSharedPage, FEED_CURSOR, FEED_START, STATE_LEVEL } from "@caucus/registry";
 import { invalid, type RelayedRoute, raftStatus, sendThrown, sourceOf } from "@caucus/server/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteOptions } from "fastify";
 import type { HttpServerConfig } from "../options.ts";
@@ -49,12 +49,13 @@ export function fleetFeedCall(config: HttpServerConfig): RelayedRoute {
   return {
     headers: [],
     readBody: undefined,
-    async handle({ caller, context, query }, reply) {
+    async handle({ caller, context, headers, query }, reply) {
       const { cluster, cursor, rights_version, wait } = query as Record<string, string | undefined>;
       const { feed, fleetFeed } = sourceOf(config);
       const page = await fleetFeed.read({
         connection: context.connection,
         cursor: cluster === feed.cluster() ? cursorIn(cursor) : FEED_START,
+        readsDates: readsDates(headers),
         rightsVersion: Number(rights_version) || 0,
         waitMs: Math.min(Number(/^\d+/.exec(String(wait)) ?? 0), FLEET_FEED.waitMsMax),
         onClose: (closed) => context.onClose(closed),
@@ -77,6 +78,11 @@ export function cursorIn(text: string | undefined): typeof FEED_START {
   } catch {
     throw invalid("cursor must be that of a page");
   }
+}
+
+/** V35: no state level waits for agents, and an older one would refuse every page with a date in it. */
+export function readsDates(headers: FastifyRequest["headers"]): boolean {
+  return Number(headers[KNOWN_LEVEL_HEADER]) >= STATE_LEVEL.datedChecks;
 }
 
 function jsonIn(bytes: Buffer): unknown {

@@ -69,7 +69,13 @@ export interface CheckResult {
   readonly output: string;
 }
 
-export interface Check extends CheckDefinition, CheckResult {}
+export interface Check extends CheckDefinition, CheckResult {
+  /**
+   * The cluster's date when it got this status. Only records have it, and not those whose status was set
+   * below state level 16, or before the cluster had a date.
+   */
+  readonly sinceMs?: number | undefined;
+}
 
 /** What a service says about one of its instances. */
 export interface Registration {

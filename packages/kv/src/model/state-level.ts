@@ -87,6 +87,8 @@ export const STATE_LEVEL = {
   keptLimits: 16,
   /** Also 0.11.0: the keys that a get only counts don't count in a transaction's limits of bytes (K62). */
   countedKeys: 16,
+  /** Also 0.11.0: a check has the date of its status, and an event names all checks that it changed (K203, K204). */
+  datedChecks: 16,
 } as const;
 
 /** The newest state level that this build knows. */

@@ -1,5 +1,6 @@
 /** The bytes of the registry's records, and of the parts of its commands (see docs/wire/kv.md). */
 
+import { ByteReader, DecodeError } from "@caucus/base";
 import type { CheckReport, Subject } from "../model/registry-command.ts";
 import {
   CHECK_STATUSES,
@@ -33,6 +34,7 @@ import {
   struct,
   textField,
   VARINT,
+  versionedCodec,
 } from "./field-codec.ts";
 
 export const TEXT: Field<string> = textField();
@@ -52,7 +54,7 @@ export const PAIRS: Field<Pairs> = shortList<Pairs[number]>({
   read: (reader) => [reader.string(), reader.string()],
 });
 
-type Stored<Whole> = Omit<Whole, "followsRedirects">;
+type Stored<Whole> = Omit<Whole, "followsRedirects" | "sinceMs">;
 
 const DEFINITION: Fields<Stored<CheckDefinition>> = {
   id: TEXT,
@@ -135,7 +137,60 @@ export const REPORTS: Field<readonly CheckReport[]> = shortList(
   }),
 );
 
-export const INSTANCE_RECORD: RecordCodec<Instance> = recordCodec(
+type Checked = Pick<Instance, "checks">;
+
+const DATED_FORMAT = 2;
+const DATES = shortList(VARINT);
+
+/** The dates of the checks come first, so that {@link withoutDates} need not decode the rest. */
+function afterDates<Whole extends Checked>(rest: Field<Whole>): Field<Whole> {
+  return {
+    write(writer, whole) {
+      DATES.write(
+        writer,
+        whole.checks.map(({ sinceMs }) => sinceMs ?? 0),
+      );
+      rest.write(writer, whole);
+    },
+    read(reader) {
+      const [dates, whole] = [DATES.read(reader), rest.read(reader)];
+      if (dates.length !== whole.checks.length)
+        throw new DecodeError(`${whole.checks.length} checks have ${dates.length} dates`);
+      // Copies made by a spread would take more memory, in every node's copy of the registry.
+      for (const [at, check] of whole.checks.entries())
+        if (dates[at] !== 0) (check as { sinceMs?: number | undefined }).sinceMs = dates[at];
+      return whole;
+    },
+  };
+}
+
+/** A record has format 1 unless one of its checks has a date. */
+function checkedRecord<Whole extends Checked>(
+  name: string,
+  field: Field<Whole>,
+): RecordCodec<Whole> {
+  const { decode, encode } = versionedCodec(name, DATED_FORMAT, (format) =>
+    format === DATED_FORMAT ? afterDates(field) : field,
+  );
+  return {
+    encode: (whole) =>
+      encode(whole, whole.checks.some(({ sinceMs }) => sinceMs) ? DATED_FORMAT : 1),
+    decode,
+  };
+}
+
+/** A record of the feed in format 1, which is all that a build without state level 16 reads. */
+export function withoutDates(record: Uint8Array): Uint8Array {
+  const reader = new ByteReader(record);
+  if (reader.u8() !== DATED_FORMAT) return record;
+  DATES.read(reader);
+  const undated = new Uint8Array(1 + reader.remaining);
+  undated[0] = 1;
+  undated.set(reader.raw(reader.remaining), 1);
+  return undated;
+}
+
+export const INSTANCE_RECORD: RecordCodec<Instance> = checkedRecord(
   'state record "instance"',
   struct<Instance>({
     ...OF_REGISTRATION,
@@ -158,14 +213,14 @@ const REGISTRY_NODE = struct<RegistryNode>({
   modifyIndex: VARINT,
   version: VARINT,
 });
-export const REGISTRY_NODE_RECORD: RecordCodec<RegistryNode> = recordCodec(
+export const REGISTRY_NODE_RECORD: RecordCodec<RegistryNode> = checkedRecord(
   'state record "node of the registry"',
   REGISTRY_NODE,
 );
 
 export const REMOVAL_RECORD: RecordCodec<Removal> = recordCodec(
   'state record "removal"',
-  struct<Removal>({ node: REGISTRY_NODE, atMs: VARINT, bytes: VARINT }),
+  struct<Removal>({ node: afterDates(REGISTRY_NODE), atMs: VARINT, bytes: VARINT }),
 );
 export const REMOVAL_ORDER_RECORD: RecordCodec<string> = recordCodec(
   'state record "order of removals"',

@@ -15,3 +15,5 @@ export const CLIENT_FAULT_HEADER = "caucus-client-fault";
 export const FOR_CONSUL_HEADER = "caucus-for-consul";
 /** H106: on a command that an agent makes for a client, the agent's own token. */
 export const AGENT_TOKEN_HEADER = "caucus-agent-token";
+/** V35: on a read of the feed, the newest state level that the agent knows. Agents before 0.11.0 send none. */
+export const KNOWN_LEVEL_HEADER = "caucus-known-level";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type FeedCursor, mustLoad, readRegistryHead, STATE_LEVEL } from "@caucus/kv";
+import { type FeedCursor, mustLoad, readRegistryHead, STATE_LEVEL, undatedRows } from "@caucus/kv";
 import { LoadSlots } from "./load-slots.ts";
 import {
   behindTheCopy,
@@ -22,6 +22,7 @@ const FLEET = { client: "fleet", connection: {} } as const;
 export interface FleetRead {
   readonly connection: object;
   readonly cursor: FeedCursor;
+  readonly readsDates: boolean;
   readonly rightsVersion: number;
   readonly waitMs: number;
   readonly onClose: OnClose;
@@ -32,7 +33,7 @@ export class FleetFeed {
   readonly #node: FeedingNode;
   readonly #feed: MemberFeed;
   readonly #loads = new LoadSlots();
-  #shared = new SharedFeed(packRows);
+  #shared = newFeeds();
   #cluster = "";
   #openReads = 0;
   /** What the last round has told. */
@@ -49,6 +50,7 @@ export class FleetFeed {
     connection,
     cursor,
     onClose,
+    readsDates,
     rightsVersion,
     waitMs,
   }: FleetRead): Promise<SharedPage> {
@@ -67,7 +69,7 @@ export class FleetFeed {
       await this.#feed.untilNews(cursor, waitMs, rightsVersion, onClose);
       const isLevel = cursor.from === undefined && cursor.index >= this.#told.index;
       if (isLevel) await this.#gathering;
-      const page = await slices.callFor(FLEET, "long", () => this.#page(cursor));
+      const page = await slices.callFor(FLEET, "long", () => this.#page(cursor, readsDates));
       if (page.next.from === undefined) this.#loads.release(connection);
       else this.#loads.keep(connection);
       return page;
@@ -76,15 +78,15 @@ export class FleetFeed {
     }
   }
 
-  #page(cursor: FeedCursor): SharedPage {
+  #page(cursor: FeedCursor, readsDates: boolean): SharedPage {
     const { access, slices } = this.#node;
     const cluster = this.#feed.cluster();
     if (cluster !== this.#cluster) {
-      this.#shared = new SharedFeed(packRows);
+      this.#shared = newFeeds();
       this.#told.index = 0;
     }
     this.#cluster = cluster;
-    const page = this.#shared.read(access.view().state, cursor);
+    const page = this.#shared[readsDates ? "dated" : "undated"].read(access.view().state, cursor);
     if (page === undefined) throw behindTheCopy();
     slices.owe(page.chunks.reduce((sum, { length }) => sum + length, CALL_BYTES));
     if (page.head !== undefined) this.#noteRound(page.head.index, this.#feed.rightsVersion);
@@ -97,4 +99,12 @@ export class FleetFeed {
     const gatherMs = Math.min(GATHER_MS_PER_AGENT * this.#openReads, GATHER_MS_MAX);
     this.#gathering = sleep(gatherMs, undefined, { ref: false });
   }
+}
+
+/** V35: agents that can't read the dates of checks share chunks of their own, which cost nothing until one asks. */
+function newFeeds(): Readonly<Record<"dated" | "undated", SharedFeed>> {
+  return {
+    dated: new SharedFeed(packRows),
+    undated: new SharedFeed((rows) => packRows(undatedRows(rows))),
+  };
 }

@@ -17,6 +17,7 @@ import { CHANGE_COMMANDS } from "./change-commands.ts";
 import { FLAG, INTEGER, NAME, TAGS, TEXT } from "./instance-flags.ts";
 import { RUN_COMMAND } from "./run-command.ts";
 import {
+  checksText,
   historyText,
   instanceLine,
   instancesText,
@@ -46,7 +47,12 @@ const LIST = defineCommand({
       ...COUNTS.map((status) => `${each[status]}`),
       each.tags.join(),
     ]);
-    show(context, flags, { services }, tableText([["SERVICE", ...COUNT_TITLES, "TAGS"], ...rows]));
+    show(
+      context,
+      flags,
+      { services: services.map(({ exact: _, ...each }) => each) },
+      tableText([["SERVICE", ...COUNT_TITLES, "TAGS"], ...rows]),
+    );
     return "ok";
   },
 });
@@ -56,7 +62,7 @@ const SHOW = defineCommand({
   otherWords: ["get", "discover", "history"],
   summary: "shows the instances of a service, and when and why they came, failed and left",
   about: [
-    "An agent can show the instances by itself, but the history needs a reachable member. Exits with 8 if there is no instance to show.",
+    "Each check is listed with the time since which it has had its status. An agent can show the instances by itself, but the history needs a reachable member. Exits with 8 if there is no instance to show.",
   ],
   positionals: [NAME],
   schema: {
@@ -79,8 +85,9 @@ const SHOW = defineCommand({
     });
     const parts = [
       found.instances.length > 0 ? instancesText(found.instances) : "no instances",
-      ...(history?.length ? [historyText(history)] : []),
-    ];
+      checksText(found.instances),
+      history?.length ? historyText(history) : undefined,
+    ].filter((part) => part !== undefined);
     show(context, flags, { ...found, history }, parts.join("\n\n"));
     return found.instances.length > 0 ? "ok" : "notFound";
   },

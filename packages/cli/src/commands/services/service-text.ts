@@ -11,6 +11,7 @@ import { type CommandContext, jsonText, tableText, warn } from "@caucus/cli-base
 import type { ServiceEvent, ServiceInstance } from "@caucus/client";
 
 const NOTE_CHARACTERS_MAX = 120;
+const THE_NODE = "(the node)";
 
 /** Like `apiJson`, but the keys of `meta` are the user's, and stay as they are. */
 export function serviceJson(value: unknown): unknown {
@@ -50,10 +51,34 @@ export function instanceLine(instance: ServiceInstance, status: string = instanc
 
 export function historyText(events: readonly ServiceEvent[]): string {
   const rows = events.map(({ atMs, id, node, reason, type }) => [
-    atMs === 0 ? "-" : new Date(atMs).toISOString(),
-    ...[node, id ?? "(the node)", type, shortened(reason)],
+    timeOf(atMs),
+    ...[node, id ?? THE_NODE, type, reason],
   ]);
   return tableText([["TIME", "NODE", "ID", "EVENT", "REASON"], ...rows]);
+}
+
+/** Undefined if there are no checks. Those of a node are listed once. */
+export function checksText(instances: readonly ServiceInstance[]): string | undefined {
+  const rows = instances.flatMap(({ checks = [], id, node, nodeDown }, at) =>
+    checks
+      .filter(({ ofNode }) => !ofNode || instances[at - 1]?.node !== node)
+      .map(({ id: check, ofNode, sinceMs, status }) => {
+        return [
+          node,
+          ofNode ? THE_NODE : id,
+          check,
+          nodeDown ? `was ${status}` : status,
+          timeOf(sinceMs),
+        ];
+      }),
+  );
+  return rows.length === 0
+    ? undefined
+    : tableText([["NODE", "ID", "CHECK", "STATUS", "SINCE"], ...rows]);
+}
+
+function timeOf(atMs = 0): string {
+  return atMs === 0 ? "-" : new Date(atMs).toISOString();
 }
 
 function placeOf({ address, port }: ServiceInstance): string {

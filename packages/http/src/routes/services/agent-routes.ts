@@ -8,12 +8,12 @@ import {
   registryPresenceSchema,
 } from "@caucus/api";
 import { AGENT_TOKEN_HEADER, may, toHave } from "@caucus/node";
-import { FEED_PAGE, probingNodeOf, type RegistryCommand } from "@caucus/registry";
+import { FEED_PAGE, probingNodeOf, type RegistryCommand, undatedRows } from "@caucus/registry";
 import { Call } from "@caucus/server";
 import { sourceOf } from "@caucus/server/http";
 import type { FastifyRequest } from "fastify";
 import { callOf } from "../../auth/calls.ts";
-import { cursorIn } from "../../relay/agent-calls.ts";
+import { cursorIn, readsDates } from "../../relay/agent-calls.ts";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { waitOf } from "../keys/long-poll.ts";
@@ -27,18 +27,21 @@ const FOR_CLIENTS = { access: "credential", api: "both", config: RELAYED } as co
 
 export function registerAgentRoutes(app: TypedApp, context: RouteContext): void {
   const { config } = context;
-  const encoded = new WeakMap<object, string>();
+  const [dated, undated] = [new WeakMap<object, string>(), new WeakMap<object, string>()];
   app.get(
     "/api/registry/feed",
     { access, kind: "wait", schema: registryFeedSchema },
-    async ({ caller, query }) => {
+    async ({ caller, headers, query }) => {
       const { feed } = sourceOf(config);
       const known = query.rights_version === undefined ? undefined : Number(query.rights_version);
       const read = await feed.read(cursorIn(query.cursor), waitOf(query)?.waitMs ?? 0, known);
       // The right may have ended during the wait.
       await caller.require([toHave(access)]);
-      const page = encoded.get(read) ?? Buffer.from(FEED_PAGE.encode(read)).toString("base64");
-      encoded.set(read, page);
+      const encoded = readsDates(headers) ? dated : undated;
+      const page = encoded.getOrInsertComputed(read, () => {
+        const rows = encoded === dated ? read.rows : undatedRows(read.rows);
+        return Buffer.from(FEED_PAGE.encode({ ...read, rows })).toString("base64");
+      });
       return { cluster: feed.cluster(), page, rights_version: feed.rightsVersion };
     },
   );

@@ -79,7 +79,7 @@ function checksOf(
   { checks }: { readonly checks: readonly Check[] },
   isOfNode: boolean,
 ): CheckBody[] {
-  return checks.map(({ id, intervalMs, name, notes, output, status, target, type }) => ({
+  return checks.map(({ id, intervalMs, name, notes, output, sinceMs, status, target, type }) => ({
     id,
     name,
     notes,
@@ -87,6 +87,7 @@ function checksOf(
     target: type === "http" ? withoutCredentials(target) : target,
     interval_ms: intervalMs,
     status,
+    since_ms: sinceMs,
     output,
     of_node: isOfNode,
   }));

@@ -1,6 +1,6 @@
 /** The list of services, and the instances of one. Both can wait for a change. */
 import { listServicesSchema, SERVICE_PAGE_MAX, showServiceSchema } from "@caucus/api";
-import { compareTexts } from "@caucus/base";
+import { compareTexts, searchForm } from "@caucus/base";
 import {
   addressOf,
   foldCase,
@@ -42,7 +42,7 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
       const { query } = request;
       const [after, prefix] = [foldCase(query.after ?? ""), foldCase(query.prefix ?? "")];
       const limit = Number(query.limit ?? SERVICE_PAGE_MAX);
-      const search = (query.search ?? "").toLowerCase();
+      const search = searchForm(query.search ?? "");
       const reading = new Reading(request, config);
       await reading.begin(query);
       await wait(reading, "health", query, reply);
@@ -60,9 +60,8 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
           const view = reading.sees(name) ? reading.view(name) : undefined;
           const isListed =
             view !== undefined &&
-            (view.entries.length > 0 || (hasHidden && view.hidden.length > 0)) &&
-            (yield* has(view, search));
-          yield isListed ? JSON.stringify(serviceBody(view)) : undefined;
+            (view.entries.length > 0 || (hasHidden && view.hidden.length > 0));
+          yield isListed ? yield* listedText(view, search) : undefined;
         }
       }
       const page = { field: "services", head: () => head, limit };
@@ -100,19 +99,29 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
   );
 }
 
-/** `search` is in lower case. Each instance is a step, since a service may have very many. */
-function* has(view: ServiceView, search: string): Generator<undefined, boolean> {
-  if (view.name.includes(search)) return true;
+/** Undefined if the search does not find it. Each instance is a step, since a service may have very many. */
+function* listedText(view: ServiceView, search: string): Generator<undefined, string | undefined> {
+  if (search === "") return JSON.stringify(serviceBody(view));
+  let isFound = false;
+  for (const texts of textsOf(view)) {
+    const forms = texts.map(searchForm);
+    if (forms.includes(search)) return JSON.stringify({ ...serviceBody(view), exact: true });
+    isFound ||= forms.some((form) => form.includes(search));
+    yield undefined;
+  }
+  return isFound ? JSON.stringify({ ...serviceBody(view), exact: false }) : undefined;
+}
+
+function* textsOf(view: ServiceView): Generator<readonly string[], void> {
+  yield [view.name];
   for (const entries of [view.entries, view.hidden]) {
     for (const entry of entries) {
       const [{ id, node, port, tags }, host] = [entry.instance, addressOf(entry)];
-      const texts = [id, node, `${host}:${port}`, ...tags];
+      const texts = [id, node, host, `${host}:${port}`, ...tags];
       if (host.includes(":")) texts.push(`[${host}]:${port}`);
-      if (texts.some((text) => text.toLowerCase().includes(search))) return true;
-      yield undefined;
+      yield texts;
     }
   }
-  return false;
 }
 
 function afterInstance(after: string | undefined): (entry: ServiceEntry) => boolean {

@@ -15,7 +15,7 @@ import { CHECK, PAIRS, REGISTRATION, TEXT } from "../../wire/registry-codec.ts";
 import { type CommandFamily, type CommandType, type Executed, refused } from "../command-type.ts";
 import { PendingState } from "../pending-state.ts";
 import { firstOf } from "../validate-fields.ts";
-import { INSTANCE_COMMANDS, readSubject, register, setCheck } from "./instance-commands.ts";
+import { INSTANCE_COMMANDS, readSubject, register, setChecks } from "./instance-commands.ts";
 import { claim, NODE_COMMANDS } from "./node-commands.ts";
 import { RegistryChanges } from "./registry-changes.ts";
 import { quoted } from "./validate-registry.ts";
@@ -90,8 +90,13 @@ function* execute(
 ): Steps<Executed> {
   const draft = new PendingState(state);
   const changes = new RegistryChanges(draft, counters);
-  for (const part of partsOf(command)) {
-    const refusal = yield* change(draft, counters, changes, part);
+  // K204: the checks of one instance or node are one change.
+  const isJoined = counters.level >= STATE_LEVEL.datedChecks;
+  const groups = Map.groupBy(partsOf(command), (part) =>
+    isJoined && part.kind === "set-check" ? `${part.id}\0${part.service}` : part,
+  );
+  for (const [part, ...further] of groups.values()) {
+    const refusal = yield* change(draft, counters, changes, part as Part, further as SetCheck[]);
     if (refusal !== undefined) return refusal;
   }
   const executed = yield* changes.finish();
@@ -104,11 +109,12 @@ function* change(
   counters: StateCounters,
   changes: RegistryChanges,
   part: Part,
+  further: readonly SetCheck[],
 ): Steps<Executed | undefined> {
   if (part.kind === "claim-node") return yield* claim(state, counters, changes, part);
   if (part.kind === "register-instance") return yield* register(state, counters, changes, part);
   if (readSubject(state, part) !== undefined)
-    return yield* setCheck(state, counters, changes, part);
+    return yield* setChecks(state, counters, changes, part, further);
   const missing = part.id === "" ? `node ${quoted(part.node)}` : `instance ${quoted(part.id)}`;
   return refused(counters, "invalid", `there is no ${missing}`);
 }

@@ -139,7 +139,7 @@ export const INSTANCE_COMMANDS: CommandFamily<
       (check === undefined || check.id === checkId ? undefined : "checkId must be that of check"),
     permissions: (command) => [onSubject(command, command.check === undefined)],
     needsDiskSpace: ({ check }) => check !== undefined,
-    execute: executing(setCheck),
+    execute: executing(setChecks),
   },
 };
 
@@ -215,19 +215,24 @@ export function* register(
   return undefined;
 }
 
-export function* setCheck(
+/** `further` are commands about the same instance or node, which become one change with the first. */
+export function* setChecks(
   state: PendingState,
   counters: StateCounters,
   changes: RegistryChanges,
   command: SetCheck,
+  further: readonly SetCheck[] = [],
 ): Steps<Executed | undefined> {
   const { check, checkId } = command;
   const found = readSubject(state, command);
   if (found === undefined) return undefined;
-  const checks =
-    check === undefined
-      ? found.checks.filter(({ id }) => id !== checkId)
-      : mergeChecks(found.checks, [check], true, counters.level);
+  const checks = [command, ...further].reduce(
+    (held, each) =>
+      each.check === undefined
+        ? held.filter(({ id }) => id !== each.checkId)
+        : mergeChecks(held, [each.check], true, counters.level),
+    found.checks,
+  );
   if (isSame(CHECKS, checks, found.checks)) return undefined;
   const problem =
     ("id" in found
@@ -235,6 +240,7 @@ export function* setCheck(
       : checksProblem(checks, nodeChecksMax(counters.level))) ??
     (yield* takenIdProblem(state, counters, command.node, found.checks, checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
+  // From state level 16 on, `changes` words the event itself (K204).
   const status = checks.find(({ id }) => id === checkId)?.status;
   const set = counters.level < STATE_LEVEL.statusInEvents ? "set" : `set to ${status}`;
   const reason = `check ${checkId} was ${check === undefined ? "removed" : set}`;

@@ -193,7 +193,12 @@ function* restore(
     const message = `the ${removal.node.instances} instances of node ${definition.name} would exceed the limit of ${instances}`;
     return refused(counters, "quota", message);
   }
-  const happening = { type: "registered", reason: "it has returned", reach: "catalog" } as const;
+  const happening = {
+    type: "registered",
+    reason: "it has returned",
+    reach: "catalog",
+    isReturn: true,
+  } as const;
   changes.restoreNode(
     { ...removal.node, ...definition, state: "up", downAtMs: 0, silentMs: 0, instances: 0 },
     happening,
@@ -284,6 +289,7 @@ function takeReport(
   const changed = checks.filter((check, at) => check !== found.checks[at]);
   const worst = changed.find(({ status }) => status === worstOf(changed));
   if (worst === undefined) return;
+  // From state level 16 on, `changes` words the event itself (K204).
   const reason = `check ${worst.id} is ${worst.status}${worst.output && `: ${worst.output}`}`;
   put(changes, { ...found, checks }, { type: worstOf(checks), reason, reach: "health" });
 }

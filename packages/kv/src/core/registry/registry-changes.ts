@@ -14,6 +14,7 @@ import {
   type RegistryHead,
   type RegistryNode,
 } from "../../model/registry-record.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import {
   EVENT_RECORD,
@@ -26,6 +27,7 @@ import { type CommandType, done, type Executed } from "../command-type.ts";
 import { endDependents, type LostDependency } from "../consul/end-sessions.ts";
 import { readConsulHead } from "../consul/session-records.ts";
 import type { PendingState } from "../pending-state.ts";
+import { eventOfChecks, withDates } from "./check-changes.ts";
 import { checkIndexKey, isIndexed, moveCheckIds } from "./check-ids.ts";
 import {
   eventKey,
@@ -43,8 +45,12 @@ const REASON_CHARACTERS_MAX = 200;
 /** Who can see a change: nobody, those who ask for health, or also those who ask what there is. */
 export type Reach = "none" | "health" | "catalog";
 
-export interface Happening extends Pick<RegistryEvent, "type" | "reason"> {
+type Words = Pick<RegistryEvent, "type" | "reason">;
+
+export interface Happening extends Words {
   readonly reach: Reach;
+  /** The record comes back as it was at its removal, so none of its checks is new. */
+  readonly isReturn?: boolean;
 }
 
 /** Adds to `changes`, or returns a refusal before it has changed anything. */
@@ -85,14 +91,16 @@ export class RegistryChanges {
 
   /** Sets the indexes of the record. A `createIndex` of 0 stands for a new one. */
   putNode(node: RegistryNode, happening: Happening): void {
-    const index = this.#record(node.name, undefined, happening);
-    this.#compareChecks(node.name, () => readRegistryNode(this.#state, node.name), node.checks);
+    const before = readRegistryNode(this.#state, node.name)?.checks;
+    const { checks, words } = this.#changeChecks(node.name, before, node.checks, happening);
+    const index = this.#record(node.name, undefined, happening, words);
     if (node.state === "down") this.#lost?.push({ node: node.name, check: NODE_ALIVE_CHECK });
     if (node.createIndex === 0) this.#head.nodes++;
     if (happening.reach === "catalog") this.#head.nodesIndex = index;
     const modifyIndex = happening.reach === "none" ? node.modifyIndex : index;
     this.#writeNode({
       ...node,
+      checks,
       createIndex: node.createIndex || index,
       modifyIndex,
       version: index,
@@ -122,19 +130,19 @@ export class RegistryChanges {
 
   /** Like `putNode`. Its node must exist, and an instance that exists must stay in its service. */
   putInstance(instance: Instance, happening: Happening): void {
-    const index = this.#record(instance.node, instance, happening);
-    const { checks, id, node } = instance;
-    this.#compareChecks(node, () => readInstance(this.#state, node, id), checks);
-    if (isIndexed(this.#state, node))
-      moveCheckIds(this.#state, node, readInstance(this.#state, node, id)?.checks ?? [], checks);
-    if (instance.createIndex === 0) this.#count(instance, 1);
-    const record = { ...instance, createIndex: instance.createIndex || index, modifyIndex: index };
-    this.#state.put(instanceKey(instance.node, instance.id), INSTANCE_RECORD.encode(record));
+    const { createIndex, id, node } = instance;
+    const before = readInstance(this.#state, node, id)?.checks;
+    const { checks, words } = this.#changeChecks(node, before, instance.checks, happening);
+    const index = this.#record(node, instance, happening, words);
+    if (isIndexed(this.#state, node)) moveCheckIds(this.#state, node, before ?? [], checks);
+    if (createIndex === 0) this.#count(instance, 1);
+    const record = { ...instance, checks, createIndex: createIndex || index, modifyIndex: index };
+    this.#state.put(instanceKey(node, id), INSTANCE_RECORD.encode(record));
   }
 
   removeInstance(instance: Instance, reason: string): void {
     this.#record(instance.node, instance, { type: "removed", reason, reach: "catalog" });
-    this.#compareChecks(instance.node, () => instance, []);
+    this.#compareChecks(instance.node, instance.checks, []);
     if (isIndexed(this.#state, instance.node))
       moveCheckIds(this.#state, instance.node, instance.checks, []);
     this.#count(instance, -1);
@@ -148,20 +156,38 @@ export class RegistryChanges {
     return done(yield* endDependents(this.#state, this.#counters, this.#lost ?? []), index);
   }
 
-  /** No session names a check that was critical before. */
-  #compareChecks(
+  /**
+   * K203, K204: every check that is stored passes here, whichever command has set it. Returns the checks to
+   * store, and the words of the event if it is about them. `before` is undefined for a new record.
+   */
+  #changeChecks(
     node: string,
-    readBefore: () => Pick<Instance, "checks"> | undefined,
+    before: readonly Check[] | undefined,
     checks: readonly Check[],
-  ): void {
+    { isReturn }: Happening,
+  ): { readonly checks: readonly Check[]; readonly words?: Words | undefined } {
+    const { dateMs, level } = this.#counters;
+    this.#compareChecks(node, before ?? [], checks);
+    if (level < STATE_LEVEL.datedChecks || isReturn) return { checks };
+    const words = before && eventOfChecks(before, checks);
+    return { checks: withDates(before ?? [], checks, dateMs), words };
+  }
+
+  /** No session names a check that was critical before. */
+  #compareChecks(node: string, before: readonly Check[], checks: readonly Check[]): void {
     if (this.#lost === undefined) return;
-    for (const { id, status } of readBefore()?.checks ?? []) {
+    for (const { id, status } of before) {
       const now = checks.find((check) => check.id === id)?.status ?? "critical";
       if (now === "critical" && status !== "critical") this.#lost.push({ node, check: id });
     }
   }
 
-  #record(node: string, of: Instance | undefined, { reach, reason, type }: Happening): number {
+  #record(
+    node: string,
+    of: Instance | undefined,
+    { reach, reason, type }: Happening,
+    words?: Words,
+  ): number {
     const head = this.#head;
     const index = ++head.index;
     if (reach !== "none") head.healthIndex = index;
@@ -170,11 +196,11 @@ export class RegistryChanges {
     const event: RegistryEvent = {
       index,
       atMs: this.#counters.dateMs,
-      type,
+      type: words?.type ?? type,
       node,
       id: of?.id ?? "",
       service: of?.service ?? "",
-      reason: [...reason].slice(0, REASON_CHARACTERS_MAX).join(""),
+      reason: words?.reason ?? [...reason].slice(0, REASON_CHARACTERS_MAX).join(""),
     };
     this.#state.put(eventKey(index), EVENT_RECORD.encode(event));
     return index;

@@ -18,7 +18,7 @@ import {
   struct,
   VARINT,
 } from "../../wire/field-codec.ts";
-import { HEAD } from "../../wire/registry-codec.ts";
+import { HEAD, withoutDates } from "../../wire/registry-codec.ts";
 import { instanceKey, readRegistryEvent, readRegistryHead } from "./registry-records.ts";
 
 /** A page ends at this many rows, or once it has this many bytes. */
@@ -75,6 +75,11 @@ export function readFeedPage(reader: StateReader, cursor: FeedCursor): FeedPage 
   return from === undefined
     ? readChanges(reader, head, index)
     : readRows(reader, head, index, from);
+}
+
+/** V35: the rows for a copy whose build does not know the dates of checks. */
+export function undatedRows(rows: FeedPage["rows"]): FeedPage["rows"] {
+  return rows.map(({ key, value }) => ({ key, value: value && withoutDates(value) }));
 }
 
 /** Whether the copy is new, or so far behind that it begins anew. */
