@@ -106,7 +106,72 @@ async function reachesOldEvents() {
     Check: { CheckID: "power", Name: "power", Status: "warning" },
   });
   await ui.go("nodes?node=outside");
-  await ui.shows(/set by hand · at \d\d:.*check power was set to warning/s);
+  await ui.shows(/set by hand · warning since \d\d:.*check power is warning/s);
+}
+
+async function datesEachCheck() {
+  const put = (...statuses: string[]) =>
+    consul.ok("PUT catalog/register", {
+      Node: "rack",
+      Address: "192.0.2.2",
+      Service: { Service: "store" },
+      Checks: statuses.map((Status, at) => {
+        return { Name: ["disk", "disk usage"][at], ServiceID: "store", Status };
+      }),
+    });
+  const clock = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
+  const latestMs = async () => (await client.services.history({ service: "store" }))[0]?.atMs ?? 0;
+  await put("passing", "passing");
+  await put("critical", "critical");
+  const failedMs = await latestMs();
+  await using ui = await open("services?service=store&instance=rack/store");
+  await eventually("the next second", () => Date.now() > failedMs + 1_000);
+  await put("critical", "passing");
+  const [failed, passed] = [failedMs, await latestMs()].map((ms) => clock.format(ms));
+  await ui.shows(new RegExp(`critical since ${failed}.*passing since ${passed}`, "s"));
+  await ui.shows(
+    /critical\s+store on rack · check disk is still critical; check disk usage is passing\n.*critical\s+store on rack · check disk is critical; check disk usage is critical\n/s,
+    ".events",
+  );
+}
+
+async function promisesNoTraffic() {
+  await client.services.register("idle", { checks: PASSING });
+  await client.services.setMaintenance({ service: "idle", id: "idle" }, "repair");
+  await using ui = await open("services?service=idle&instance=edge/idle");
+  await client.services.setNodeMaintenance("edge", "new disk");
+  await ui.click("button", "End maintenance…");
+  await client.services.setNodeMaintenance("edge", undefined);
+  await ui.shows(/still gets no traffic, because the node is in maintenance\./, "dialog");
+  await ui.click("button", "Cancel");
+  await ui.click("button", "End maintenance…");
+  await ui.shows(/gets traffic again/, "dialog");
+}
+
+async function findsExactFirst() {
+  // Those that only contain the address come first by name, and by their trouble.
+  const put = (Node: string, Address: string, Service: string, Status: string) =>
+    consul.ok("PUT catalog/register", {
+      Node,
+      Address,
+      Service: { Service, Port: 80 },
+      Check: { Name: Service, ServiceID: Service, Status },
+    });
+  await Promise.all([
+    ...Array.from({ length: 10 }, (_, at) => put("far", "127.7.0.160", `a${at}`, "critical")),
+    put("near", "127.7.0.1", "Платежи", "passing"),
+    client.services.register("Ärzte"),
+  ]);
+  await using ui = await open("services?find=127.7.0.1");
+  await ui.shows(/^Платежи.*a0/s, "[aria-label=Services]");
+  await ui.enter(/^Name.* or tag/, "Ärzte");
+  await ui.click("link", /^Ärzte/, "[aria-label=Services]");
+  await ui.shows(/^Ärzte/, "[aria-label=Services] [aria-current]");
+  await ui.go("nodes?find=127.7.0.1");
+  await ui.shows(/^near.*far/s, "[aria-label=Nodes]");
+  await ui.go("find?text=127.7.0.1");
+  await ui.shows(/^Платежи.*a0/s, "[aria-label=Instances]");
+  await Promise.all(["far", "near"].map((Node) => consul.ok("PUT catalog/deregister", { Node })));
 }
 
 async function findsAll() {
@@ -223,6 +288,8 @@ async function showsHidden() {
   await ui.click("link", /^cart-2 cart/);
   await ui.shows(/cart\s+1 hidden\s+1 passing/, "[aria-label=Services]");
   await ui.shows(/Instance cart-2.*clients are no longer told of it/s);
+  await ui.shows(/^was passing.*passing from .* its node is down$/s, ".check");
+  assert.equal(await ui.page.locator(".check .good").count(), 0);
   await ui.shows(/lonely\s+1 hidden/, "[aria-label=Services]");
   await ui.go("find?text=lonely");
   await ui.shows(/^lonely.*hidden/s, "[aria-label=Instances]");
@@ -265,6 +332,9 @@ describe("services, nodes and locks in the dashboard", NEEDS_CHROMIUM, () => {
     "dates a failure however much has happened since, and leads to older events",
     reachesOldEvents,
   );
+  it("dates each check, and names all that change together and the one that fails", datesEachCheck);
+  it("promises no traffic for the end of a maintenance while the node has one", promisesNoTraffic);
+  it("lists an exact match first, in any script", findsExactFirst);
   it("finds an address, a node, a lock and a lease, whatever blanks are pasted", findsAll);
   it("sorts warnings up, scrolls to what is chosen, and fits long names", ordersAndFits);
   it("finds a lock by a part of its name and a lease in hex, and ends a holder", endsStuckLock);

@@ -9,7 +9,7 @@ import { counted } from "../parts/words.ts";
 import { isOwnApi } from "../services/announced.ts";
 import { Check } from "../services/check.tsx";
 import { Instances, listed } from "../services/instances.tsx";
-import { MaintenanceDialog } from "../services/maintenance.tsx";
+import { MaintenanceDialog, obstaclesOf } from "../services/maintenance.tsx";
 import { ServiceHistory } from "../services/service-history.tsx";
 import { Counts, type Listed, metaTags } from "../services/status.tsx";
 
@@ -65,7 +65,7 @@ export function NodeView({ node, nodes }: NodeViewProps): VNode {
           }}
         />
         {checks.map((check) => (
-          <Check key={check.id} check={check} node={name} />
+          <Check key={check.id} check={check} node={name} isNodeDown={node.state === "down"} />
         ))}
       </Panel>
       <Panel title="What runs on it" actions={services && <Counts of={countsOf(services)} />}>
@@ -113,21 +113,28 @@ function Maintenance({
       isOn={maintenance !== undefined}
       isGrave={servicesIn(live.value ?? []).some(({ status }) => status !== "critical")}
       set={set}
-      read={async () => ({
-        reason: (await nodes.loadNow()).find((each) => each.name === name)?.maintenance,
-        beginning: (
-          <>
-            Every instance on <code>{visible(name)}</code> counts as critical until the maintenance
-            ends. It has {counted(servicesIn(await live.loadNow()).length, "instance")}.
-          </>
-        ),
-      })}
-      ending={
-        <>
-          The instances on <code>{visible(name)}</code> get traffic again, if their checks pass and
-          they have no maintenance of their own.
-        </>
-      }
+      read={async () => {
+        const now = (await nodes.loadNow()).find((each) => each.name === name);
+        const obstacles = obstaclesOf({ nodeDown: now?.state === "down", checks: now?.checks });
+        return {
+          reason: now?.maintenance,
+          beginning: (
+            <>
+              Every instance on <code>{visible(name)}</code> counts as critical until the
+              maintenance ends. It has{" "}
+              {counted(servicesIn(await live.loadNow()).length, "instance")}.
+            </>
+          ),
+          ending: (
+            <>
+              The instances on <code>{visible(name)}</code>{" "}
+              {obstacles === ""
+                ? "get traffic again, if their checks pass and they have no maintenance of their own."
+                : visible(`still get no traffic, because ${obstacles}.`)}
+            </>
+          ),
+        };
+      }}
     />
   );
 }

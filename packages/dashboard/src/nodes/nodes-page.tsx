@@ -8,7 +8,7 @@ import { useSession } from "../parts/session.ts";
 import { every, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
-import { isNodeFound } from "../services/search.ts";
+import { hasExactly, isNodeFound, textsOfNode } from "../services/search.ts";
 import { Counts } from "../services/status.tsx";
 import { NodeBadge, NodeView } from "./node-view.tsx";
 
@@ -58,7 +58,10 @@ interface NodesProps {
 
 /** A row counts only the instances in trouble, since those that pass include the node's own API. */
 export function Nodes({ chosen, find, nodes }: NodesProps): VNode {
-  const sorted = [...nodes].sort((a, b) => troubleOf(b) - troubleOf(a));
+  const exact = new Set(nodes.filter((each) => hasExactly(textsOfNode(each), find)));
+  const sorted = nodes.toSorted(
+    (a, b) => Number(exact.has(b)) - Number(exact.has(a)) || troubleOf(b) - troubleOf(a),
+  );
   return (
     <>
       <LongList label="Nodes" items={sorted} keyOf={({ name }) => name} chosen={chosen}>

@@ -7,8 +7,8 @@ import { type Live, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
 import { Check } from "./check.tsx";
-import { pathOf, type WholeService } from "./instances.tsx";
-import { MaintenanceDialog } from "./maintenance.tsx";
+import { listedName, pathOf, type WholeService } from "./instances.tsx";
+import { MaintenanceDialog, obstaclesOf } from "./maintenance.tsx";
 import { addressText, InstanceBadge, type Listed, metaTags, Tags } from "./status.tsx";
 
 interface InstanceViewProps {
@@ -30,7 +30,7 @@ export function InstanceView(props: InstanceViewProps): VNode {
   } = props.instance;
   const mayRegister = useMay({
     verb: "register",
-    key: service.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
+    key: listedName(service),
   });
   const facts = {
     Status: <InstanceBadge instance={props.instance} />,
@@ -63,7 +63,7 @@ export function InstanceView(props: InstanceViewProps): VNode {
         <Hint>It has no checks, so it passes for as long as its node is up.</Hint>
       )}
       {checks.map((check) => (
-        <Check key={check.id} check={check} node={node} instance={props.instance} />
+        <Check key={check.id} check={check} node={node} isNodeDown={props.instance.nodeDown} />
       ))}
     </Panel>
   );
@@ -92,8 +92,10 @@ function Maintenance({ instance, live }: InstanceViewProps): VNode {
       read={async () => {
         const whole = await live.loadNow();
         const others = othersIn(whole);
+        const now = whole.instances.find((each) => pathOf(each) === pathOf(instance));
+        const obstacles = obstaclesOf(now ?? instance);
         return {
-          reason: whole.instances.find((each) => pathOf(each) === pathOf(instance))?.maintenance,
+          reason: now?.maintenance,
           beginning: (
             <>
               {named} counts as critical until the maintenance ends.{" "}
@@ -102,9 +104,16 @@ function Maintenance({ instance, live }: InstanceViewProps): VNode {
                 : `The service keeps ${counted(others, "other instance")}.`}
             </>
           ),
+          ending: (
+            <>
+              {named}{" "}
+              {obstacles === ""
+                ? "gets traffic again."
+                : visible(`still gets no traffic, because ${obstacles}.`)}
+            </>
+          ),
         };
       }}
-      ending={<>{named} gets traffic again, if its checks pass.</>}
     />
   );
 }

@@ -12,6 +12,11 @@ export function pathOf({ id, node }: ServiceInstance): string {
   return `${node}/${id}`;
 }
 
+/** The registry lowers only the letters of ASCII, so `Ärzte` and `ärzte` are two services. */
+export function listedName(service: string): string {
+  return service.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+}
+
 /** The worst come first. */
 export function listed(
   shown: readonly ServiceInstance[],

@@ -1,4 +1,4 @@
-import { CaucusError } from "@caucus/client";
+import { CaucusError, type ServiceInstance } from "@caucus/client";
 import type { ComponentChildren, VNode } from "preact";
 import { Facts } from "../parts/blocks.tsx";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
@@ -8,26 +8,36 @@ interface MaintenanceProps {
   readonly of: string;
   readonly isOn: boolean;
   readonly isGrave: boolean;
-  /** The reason as it is now, and what beginning a maintenance would do. */
-  readonly read: () => Promise<{ reason: string | undefined; beginning: ComponentChildren }>;
+  /** The reason as it is now, and what beginning and ending a maintenance would do. */
+  readonly read: () => Promise<{
+    reason: string | undefined;
+    beginning: ComponentChildren;
+    ending: ComponentChildren;
+  }>;
   /** An undefined reason ends the maintenance. */
   readonly set: (reason: string | undefined) => Promise<void>;
-  /** What ending it would do. */
-  readonly ending: ComponentChildren;
 }
 
 const CHANGED = "Its maintenance has changed meanwhile. Cancel to see it.";
 
-export function MaintenanceDialog({
-  ending,
-  isGrave,
-  isOn,
-  of,
-  read,
-  set,
-}: MaintenanceProps): VNode {
+/** What keeps traffic away once the maintenance has ended, as a part of a sentence. Empty if nothing does. */
+export function obstaclesOf({
+  checks = [],
+  nodeDown,
+  nodeMaintenance,
+}: Partial<ServiceInstance>): string {
+  const failing = checks.find(({ status }) => status === "critical");
+  const obstacles = [
+    nodeDown && "the node is down",
+    nodeMaintenance !== undefined && "the node is in maintenance",
+    failing && `the check ${failing.name} is critical`,
+  ];
+  return obstacles.filter(Boolean).join(" and ");
+}
+
+export function MaintenanceDialog({ isGrave, isOn, of, read, set }: MaintenanceProps): VNode {
   const plan = async (): Promise<Plan> => {
-    const { beginning, reason } = await read();
+    const { beginning, ending, reason } = await read();
     return {
       question: isOn ? `End the maintenance of ${of}?` : `Take ${of} out of traffic?`,
       obstacle: isOn === (reason !== undefined) ? undefined : CHANGED,

@@ -13,7 +13,7 @@ import { ANNOUNCED_ID, DEFAULT_SERVICE } from "./announced.ts";
 const EVERY_MS = 5_000;
 const FIRST_EVENTS = 50;
 /** So many never reach the size at which a page ends early. */
-const PAGE_EVENTS = 200;
+const PAGE_EVENTS = 100;
 
 const TONES: Partial<Readonly<Record<ServiceEvent["type"], Tone>>> = {
   passing: "good",
@@ -31,7 +31,7 @@ interface Subject {
 }
 
 /** Newest first. */
-export async function* eventsOf(
+async function* eventsOf(
   client: Client,
   of: Subject,
   signal: AbortSignal,

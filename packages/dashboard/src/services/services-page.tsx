@@ -1,5 +1,5 @@
 /** The services, beside the instances and the history of the one that is chosen. */
-import type { ServiceSummary } from "@caucus/client";
+import type { FoundService, ServiceSummary } from "@caucus/client";
 import type { VNode } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import { Hint, Name, Panel, Search, Show } from "../parts/blocks.tsx";
@@ -11,8 +11,8 @@ import { visible } from "../parts/visible.tsx";
 import { counted, number } from "../parts/words.ts";
 import { DEFAULT_SERVICE } from "./announced.ts";
 import { InstanceView } from "./instance-view.tsx";
-import { Instances, pathOf, readService, type WholeService } from "./instances.tsx";
-import { hasText, matching } from "./search.ts";
+import { Instances, listedName, pathOf, readService, type WholeService } from "./instances.tsx";
+import { hasExactly, hasText, matching } from "./search.ts";
 import { ServiceHistory } from "./service-history.tsx";
 import { Counts } from "./status.tsx";
 
@@ -26,7 +26,7 @@ export function ServicesPage({ query }: Route): VNode {
     every(EVERY_MS),
     [find],
   );
-  const chosen = live.value?.find(({ name }) => name === service?.toLowerCase());
+  const chosen = live.value?.find(({ name }) => name === listedName(service ?? ""));
   return (
     <div class="split">
       <Panel title="Services">
@@ -76,13 +76,15 @@ function troubleOf({ critical, hidden = 0, warning }: ServiceSummary): number {
 }
 
 interface ServicesProps {
-  readonly services: readonly ServiceSummary[];
+  readonly services: readonly FoundService[];
   readonly find: string;
   readonly chosen?: string | undefined;
 }
 
 export function Services({ chosen, find, services }: ServicesProps): VNode {
-  const sorted = [...services].sort((a, b) => troubleOf(b) - troubleOf(a));
+  const rankOf = ({ exact, name }: FoundService): number =>
+    exact ? 1 + Number(hasExactly([name], find)) : 0;
+  const sorted = services.toSorted((a, b) => rankOf(b) - rankOf(a) || troubleOf(b) - troubleOf(a));
   return (
     <>
       <LongList label="Services" items={sorted} keyOf={({ name }) => name} chosen={chosen}>
