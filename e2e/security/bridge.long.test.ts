@@ -110,7 +110,10 @@ async function addHost({ conf, server }: Fleet, address: string): Promise<Machin
   await host.ip("link add docker0 type bridge");
   const early = host.caucus("node", "--conf", conf);
   assert.equal((await early.ended).code, 3);
-  assert.match(early.printed(), new RegExp(`docker0 matches no address; .* ${address} \\(eth0\\)`));
+  assert.match(
+    early.printed(),
+    new RegExp(`docker0 is down, or has no address; .* ${address} \\(eth0\\)`),
+  );
   await host.ip(
     "link add unplugged master docker0 type veth peer nowhere",
     "link set docker0 up",

@@ -144,6 +144,7 @@ const BAD: readonly (readonly [string, RegExp])[] = [
     "node_id = 99999999999999999999",
     /line 1: node_id must be a positive integer, not "99999999999999999999"$/,
   ],
+  ["tls_min_version = 1.3", /not 1\.3; put it in quotes$/],
   ["raft_addr = 7001", /key raft_addr must be a string \(host:port.*\), not 7001/],
   ["http_addr = { host = 1 }", /line 1: unknown key http_addr.host/],
   [

@@ -131,7 +131,8 @@ function textsOf(spec: OptionSpec, value: TomlValue): readonly string[] | undefi
 }
 
 function wrongType(key: string, spec: OptionSpec, value: TomlValue): string {
-  return `key ${key} must be ${typeText(spec)}, not ${tomlText(value)}`;
+  const lacksQuotes = spec.type === "choice" && spec.choices.includes(tomlText(value));
+  return `key ${key} must be ${typeText(spec)}, not ${tomlText(value)}${lacksQuotes ? "; put it in quotes" : ""}`;
 }
 
 function typeText(spec: OptionSpec): string {

@@ -150,8 +150,15 @@ const VALUE_SHOWN_MAX = 200;
 function badValue(name: string, spec: OptionSpec, text: string): ParsedValue {
   const shown = printable(JSON.stringify(text.slice(0, VALUE_SHOWN_MAX)));
   const rest = text.length > VALUE_SHOWN_MAX ? "…" : "";
+  const hint = spec.type === "address" ? addressHint(text) : "";
   return {
     kind: "error",
-    message: `${name} must be ${allowedText(spec)}, not ${shown}${rest}`,
+    message: `${name} must be ${allowedText(spec)}, not ${shown}${rest}${hint}`,
   };
+}
+
+function addressHint(text: string): string {
+  if (text.includes(",")) return "; this option takes only one address";
+  const isNetwork = /\/\d+\]?:/.test(text);
+  return isNetwork ? "; a network's prefix has at most 32 bits, or 128 in IPv6" : "";
 }

@@ -294,11 +294,13 @@ test("V34: only the node's own option makes a check with args a script", () => {
   const typesOf = (text: string) => readWith(text).checks.map(checkTypeOf).join();
   assert.equal(typesOf(lone('args = ["df"] interval = "1s" docker_container_id = "c"')), "manual");
   assert.equal(typesOf(lone('args = ["df"] interval = "1s" tcp = "a:1"')), "tcp");
+  assert.equal(typesOf(lone('args = [] ttl = "1s"')), "ttl");
   // Unlike a TTL check, a script can do without its id.
   assert.equal(typesOf(`${plain} ${plain.replace("df", "du")}`), "script,script");
   for (const [more, says] of [
     ['args = "df" interval = "1s"', /args must be an array/],
     ['args = ["", "a"] interval = "1s"', /must begin with a program/],
+    ['args = [] interval = "1s"', /has empty args/],
     ['args = ["df"]', /must have an Interval with args/],
     ['args = ["df"] ttl = "1s"', /either TTL, or one of args/],
   ] as const)

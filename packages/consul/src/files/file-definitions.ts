@@ -21,6 +21,7 @@ const NOT_RUN = "script docker_container_id udp h2ping os_service alias_node ali
   " ",
 );
 const ARGS = ["args", "script_args"];
+const KINDS = ["ttl", "http", "tcp", "grpc"];
 const CONNECT_KINDS = /^(connect-proxy|(mesh|terminating|ingress|api)-gateway)$/;
 /** The keys of these blocks are the user's own, so their spelling counts. */
 const MAPS = ["meta", "header", "taggedaddresses"];
@@ -145,9 +146,7 @@ export function textAt({ items }: HclBlock, name: string): string {
 
 /** Whether a block with an unknown name has a setting that only checks have. */
 export function isLikeCheck({ items }: HclBlock): boolean {
-  const keys = [...NOT_RUN, ...ARGS, "ttl", "interval", "http", "tcp", "grpc", "service_id"].map(
-    keyOf,
-  );
+  const keys = [...NOT_RUN, ...ARGS, ...KINDS, "interval", "service_id"].map(keyOf);
   return items.some(([name]) => keys.includes(keyOf(name)));
 }
 
@@ -240,7 +239,11 @@ function withinLimits(check: Check, { differs }: FileReport): Check {
 function checkIn(fields: Fields, id: string, name: string, report: FileReport): Check {
   const isSet = (value: unknown): boolean => [value ?? []].flat().some(Boolean);
   const setting = NOT_RUN.find((each) => isSet(fields.take(each)));
-  const args = ARGS.map((each) => fields.take(each)).find(isSet);
+  const given = ARGS.map((each) => fields.take(each));
+  const args = given.find(isSet);
+  const hasOtherKind = setting !== undefined || KINDS.some((each) => fields.has(each));
+  if (args === undefined && given.some(Array.isArray) && !hasOtherKind)
+    throw invalid(`the check ${quote(id)} has empty args; they must begin with a program`);
   if (setting === undefined && (args === undefined || report.allowsScripts)) {
     const check = withinLimits(readCheck(fields, id, name, args !== undefined), report);
     return args === undefined ? check : withCommand(check, textsOf("args", args), report);

@@ -89,6 +89,7 @@ test("several matches are a usage error that lists them", async () => {
 test("no match lists what the machine has, with an exit code that allows another try", async () => {
   for (const line of ["--listen late0:1", "--dns-addr 192.0.2.0/24:1", "--public-addr late0"])
     assert.match(await failure(line), /^addressInUse: .* no address; .* 10.0.0.5 \(eth0\), /);
+  assert.match(await failure("--listen late0:1"), /the interface late0 is down, or has no address/);
 });
 
 test("where addresses can't be listed, host names work, and the error says what to allow", async () => {

@@ -66,8 +66,10 @@ async function ipOf(host: string, field: string, machine: Machine): Promise<stri
   const matches = ipv4.length > 0 ? ipv4 : found;
   const [first] = matches;
   const subject = `--${optionName(field)}: the ${network ? "network" : "interface"} ${host}`;
-  if (first === undefined)
-    throw new ExitError("addressInUse", `${subject} matches no address; ${machineText(machine)}`);
+  if (first === undefined) {
+    const cause = network ? "matches no address" : "is down, or has no address";
+    throw new ExitError("addressInUse", `${subject} ${cause}; ${machineText(machine)}`);
+  }
   if (matches.every(({ ip }) => ip === first.ip)) return first.ip;
   const message = `${subject} matches several addresses: ${listText(matches)}; name a network that has only one of them`;
   throw new CaucusError("invalid_argument", message);
