@@ -6,6 +6,7 @@ import { eventually } from "@caucus/base/testing";
 import { THRESHOLDS } from "@caucus/kv";
 import type { KeyListing, ListOptions } from "@caucus/node";
 import { Reservation } from "@caucus/server";
+import { Status } from "../src/calls/status.ts";
 import { must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
 import { connectRaw } from "./raw-grpc.ts";
@@ -99,6 +100,27 @@ test("E40: a range breaks off if a page is refused after its first bytes", async
   await assert.rejects(answer.text(), /terminated/);
   await member.isIdle();
 });
+
+for (const [code, reset] of [
+  ["overloaded", "reset 7"],
+  ["timeout", "reset 8"],
+] as const) {
+  test(`E40: a range that breaks off as ${code} is reset with the code that clients map to its status`, async (t) => {
+    takeSpareMemory(t);
+    let isMeasured = false;
+    onPages(t, async (options, read) => {
+      if (!isMeasured) isMeasured = options.keysOnly === true;
+      else if (code === "overloaded") throw CaucusError.overloaded("no room");
+      else throw new Status("deadlineExceeded", "context deadline exceeded");
+      return read(options);
+    });
+    await using raw = await connectRaw(member.port);
+    const call = raw.open("Range");
+    call.send(under("v/"));
+    assert.equal(await call.status(), reset);
+    await member.isIdle();
+  });
+}
 
 test("E40: a range beyond 2 GiB is refused before its first byte", async (t) => {
   takeSpareMemory(t);

@@ -18,6 +18,16 @@ const LINGER_MS = 5_000;
 /** Like etcd, this reads a request that is a little too large, to say so in the usual words. */
 export const REQUEST_SLACK_BYTES: number = 512 * 1_024;
 
+/**
+ * No status can follow a part of a message, but clients map these resets to the same codes. Only ranges are sent in
+ * parts, so a client may repeat one that it takes as refused.
+ */
+const RESETS: Readonly<Partial<Record<Status["kind"], number>>> = {
+  unavailable: ERRORS.refusedStream,
+  resourceExhausted: ERRORS.enhanceYourCalm,
+  deadlineExceeded: ERRORS.cancel,
+};
+
 const KNOWN_FIELDS = { readUnknownFields: false };
 
 /** What the calls of one connection share. */
@@ -121,7 +131,7 @@ export class GrpcExchange implements Exchange, StreamEvents {
     const stream = this.#stream;
     if (!stream.isOpen) return;
     this.endStatus = status;
-    stream.finish(status && trailersOf(status));
+    stream.finish(status && trailersOf(status), status && RESETS[status.kind]);
     this.#reader.close();
     if (stream.unsentBytes === 0) return;
     const linger = setTimeout(() => stream.reset(), LINGER_MS).unref();

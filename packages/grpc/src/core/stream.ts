@@ -55,9 +55,9 @@ export interface CallStream {
   announce(bytes: number): void;
   /**
    * Ends this side after all that was sent. A server gives its trailers, by default those of success, and
-   * reads nothing further.
+   * reads nothing further. Within an announced message, it resets the stream with `code`, by default `internal`.
    */
-  finish(trailers?: Uint8Array): void;
+  finish(trailers?: Uint8Array, code?: number): void;
   /** Ends both sides at once, and drops what is unsent. Default: `cancel`. */
   reset(code?: number): void;
 }
@@ -156,8 +156,8 @@ export class Stream implements CallStream, Sender {
     this.schedule();
   }
 
-  finish(trailers: Uint8Array = SUCCESS): void {
-    if (this.#queue.missingBytes > 0) this.reset(ERRORS.internal);
+  finish(trailers: Uint8Array = SUCCESS, code: number = ERRORS.internal): void {
+    if (this.#queue.missingBytes > 0) this.reset(code);
     if (!this.isOpen) return;
     const { isClient } = this.#home;
     const isWhole = isClient || this.#hasOwnHead;
