@@ -22,8 +22,10 @@ const LIMIT = 64 * 1024;
 async function withServer(
   body: (address: HttpAddress, server: HttpServer) => Promise<void>,
   service = createFakeKvService(),
+  timeouts = {},
 ): Promise<void> {
-  const server = await createHttpServer({ service, bodyLimitBytes: LIMIT, closeGraceMs: 100 });
+  const options = { service, bodyLimitBytes: LIMIT, closeGraceMs: 100, ...timeouts };
+  const server = await createHttpServer(options);
   try {
     await body(await server.listen("127.0.0.1", 0), server);
   } finally {
@@ -111,6 +113,22 @@ test("H31: a body that waits for memory stays in the system's buffers", async (t
     assert.match(String(await answered), /^HTTP.1.1 200/);
     socket.destroy();
   });
+});
+
+test("H31: a body that is late after its wait for memory is refused as overloaded", async () => {
+  const late = async (address: HttpAddress, server: HttpServer): Promise<void> => {
+    const held = [await hold(address, LIMIT), await hold(address, LIMIT)];
+    await eventually("both are counted", async () => (await heldBytes(server)) === 2 * LIMIT);
+    const { socket } = await hold(address, LIMIT);
+    await eventually("the third waits", async () =>
+      /memory_waiting 1$/m.test((await server.inject("/metrics/prometheus")).body),
+    );
+    const [waited, other] = [once(socket, "data"), once(held[1]?.socket as Socket, "data")];
+    held[0]?.socket.destroy();
+    assert.match(String(await waited), /^HTTP.1.1 503 .*after a wait for memory.*"not_applied"/s);
+    assert.match(String(await other), /^HTTP.1.1 408 /);
+  };
+  await withServer(late, undefined, { headersTimeoutMs: 200, requestTimeoutMs: 2_000 });
 });
 
 test("H31: a body of unknown length takes room as it arrives", async () => {

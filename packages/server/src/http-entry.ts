@@ -1,7 +1,7 @@
 /** What the adapters on Fastify, `@caucus/http` and `@caucus/consul`, share. */
 export { prefers } from "./http/accept.ts";
 export { ArrivingBody } from "./http/bodies/arriving-body.ts";
-export { hasBody, limitBodies, SMALL_BODY_BYTES } from "./http/bodies/body-limits.ts";
+export { hasBody, limitBodies, SMALL_BODY_BYTES, wasHeldBack } from "./http/bodies/body-limits.ts";
 export { acceptAnyBodyAsJson, acceptJsonBodies, readJsonBody } from "./http/bodies/json-body.ts";
 export { acceptAnyBytes } from "./http/bodies/receive-body.ts";
 export { backupsOf, sendBackup } from "./http/bodies/send-backup.ts";

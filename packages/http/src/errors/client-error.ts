@@ -1,7 +1,7 @@
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { PROBLEM_TYPE } from "@caucus/api";
-import { type HttpErrorCode, type Problem, problemOf } from "@caucus/server/http";
+import { type HttpErrorCode, type Problem, problemOf, wasHeldBack } from "@caucus/server/http";
 
 /**
  * Answers input that is not a complete request: garbage, an oversized head, or a request that timed
@@ -15,7 +15,10 @@ export function answerClientError(error: Error & { readonly code?: string }, soc
     return;
   }
   const [code, detail] = describe(error.code);
-  socket.end(textOf(problemOf(code, detail)));
+  if (code === "request_timeout" && wasHeldBack(socket)) {
+    const problem = problemOf("overloaded", `overloaded: ${detail}, after a wait for memory`);
+    socket.end(textOf({ ...problem, outcome: "not_applied" }, "Retry-After: 1\r\n"));
+  } else socket.end(textOf(problemOf(code, detail)));
   closeLater(socket);
 }
 

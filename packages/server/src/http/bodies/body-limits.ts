@@ -3,20 +3,31 @@
  * `Content-Length` says or, without one, as its route allows.
  */
 import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
 import { errorCodes, type FastifyInstance, type FastifyRequest } from "fastify";
 import { withoutReading } from "../../limits/bulk-reading.ts";
 
 /** Bodies up to this size are not counted: the number of connections already bounds their total. */
 export const SMALL_BODY_BYTES: number = 32 * 1024;
 
+/** The connections whose current body has had to wait for memory. */
+const heldBack = new WeakSet<Socket>();
+
+/** Whether a request that is late has lost a part of its time to this node. */
+export function wasHeldBack(socket: Socket): boolean {
+  return heldBack.has(socket);
+}
+
 /** Like `Reservation.hold`. The wait leaves the body a third of its request's time to arrive. */
 export function holdBody(request: FastifyRequest, bytes: number): Promise<void> | undefined {
   const { context, server } = request;
-  const held = context.body.hold(
-    bytes,
-    context.memoryWaitMs((2 * server.server.requestTimeout) / 3),
-  );
-  return held && withoutReading(request.raw.socket, held);
+  const { socket } = request.raw;
+  const untilMs = context.arrivedMs + (2 * server.server.requestTimeout) / 3;
+  const held = context.body.hold(bytes, context.memoryWaitMs(untilMs - performance.now()));
+  if (held === undefined) return undefined;
+  heldBack.add(socket);
+  request.raw.once("end", () => heldBack.delete(socket));
+  return withoutReading(socket, held);
 }
 
 /**
