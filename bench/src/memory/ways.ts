@@ -163,6 +163,14 @@ function under(prefix: string): object {
 
 const WINDOW_BYTES: number = 1_024 * 1_024;
 const BY_MOD_REVISION = 3;
+const CALL_SECONDS = 60;
+const DEADLINE_EXCEEDED = 4;
+/** As gRPC's clients read a reset. `CANCEL` counts as a deadline only once that has passed. */
+const STATUS_OF_RESET: Readonly<Record<number, number>> = {
+  [constants.NGHTTP2_REFUSED_STREAM]: 14,
+  [constants.NGHTTP2_ENHANCE_YOUR_CALM]: 8,
+  [constants.NGHTTP2_CANCEL]: DEADLINE_EXCEEDED,
+};
 
 export class GrpcClient extends Client {
   readonly #session: ClientHttp2Session;
@@ -214,11 +222,14 @@ export class GrpcClient extends Client {
   /** Resolves at the answer's first bytes. A later status fails the stream. */
   #call(method: string, request: Buffer, count = 1): Promise<Readable> {
     const isWatch = method === "Watch/Watch";
+    const deadlineMs = isWatch
+      ? Number.POSITIVE_INFINITY
+      : performance.now() + 1_000 * CALL_SECONDS;
     const stream = this.#session.request({
       ":method": "POST",
       ":path": `/etcdserverpb.${method}`,
       "content-type": "application/grpc",
-      ...(!isWatch && { "grpc-timeout": "60S" }),
+      ...(!isWatch && { "grpc-timeout": `${CALL_SECONDS}S` }),
       ...(this.token && { token: this.token }),
     });
     const head = Buffer.alloc(5);
@@ -234,6 +245,10 @@ export class GrpcClient extends Client {
         if (failure !== undefined) reject(failure);
       };
       const finish = (): void => {
+        const status = STATUS_OF_RESET[stream.rstCode];
+        const isEarly = status === DEADLINE_EXCEEDED && performance.now() < deadlineMs;
+        if (failure !== undefined && status !== undefined && !isEarly)
+          failure = errorOf(status, `${method} was reset with the code ${stream.rstCode}`);
         failure = this.#refusal ?? failure;
         if (failure === undefined) answer.end();
         else answer.destroy(failure);
