@@ -35,7 +35,8 @@ export const PAGES: Programs = new Map<string, readonly string[]>([
   ["docs/reference/commands.md", ["packages/cli/reference/print-page.ts", "commands"]],
   ["docs/reference/memory-sizes.md", ["packages/cli/reference/print-page.ts", "memory"]],
   ["docs/reference/routes.md", ["packages/cli/reference/print-page.ts", "routes"]],
-  ["docs/performance.md", ["bench/src/results/print-results.ts"]],
+  ["docs/performance.md", ["bench/src/results/print-results.ts", "main"]],
+  ["bench/results.md", ["bench/src/results/print-results.ts", "all"]],
   ["docs/performance.svg", ["bench/src/results/print-results.ts", "chart"]],
   ...DEPLOYMENT.map((path) => [path, ["deploy/src/print-file.ts", path]] as const),
 ]);

@@ -1,4 +1,4 @@
-/** The parts of docs/performance.md that are generated. */
+/** The parts of bench/results.md that are generated. */
 import { medianOf } from "../report/median.ts";
 import { WAITS } from "../round-trips/waits.ts";
 import { type Part, type Results, ratioOf, rounded, runsOf } from "./results.ts";
@@ -90,7 +90,7 @@ function costTable(results: Results, title: string, costs: readonly Cost[]): str
   return tableOf([title, "Caucus", "etcd", "ratio"], rows);
 }
 
-function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
+export function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const lineOf = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
   return [lineOf(head), `|${"---|".repeat(head.length)}`, ...rows.map(lineOf)].join("\n");
 }

@@ -44,7 +44,7 @@ export async function recordResults(args: readonly string[]): Promise<void> {
     parts[part] = { command, rows };
     writeFileSync(RESULTS_FILE, JSON.stringify({ conditions, parts }, shorten, 2));
   }
-  console.log("wrote bench/results.json; npm run fix puts it into docs/performance.md");
+  console.log("wrote bench/results.json; npm run fix puts it into the pages");
 }
 
 async function readConditions(): Promise<Conditions> {

@@ -1,4 +1,4 @@
-/** The one set of results from which docs/performance.md and its chart are generated. */
+/** The one set of results from which docs/performance.md, its chart and bench/results.md are generated. */
 import { readFileSync } from "node:fs";
 import { medianOf } from "../report/median.ts";
 import type { Comparison } from "../runs/fresh-runs.ts";
