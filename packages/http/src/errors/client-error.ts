@@ -16,7 +16,7 @@ export function answerClientError(error: Error & { readonly code?: string }, soc
   }
   const [code, detail] = describe(error.code);
   if (code === "request_timeout" && wasHeldBack(socket)) {
-    const problem = problemOf("overloaded", `overloaded: ${detail}, after a wait for memory`);
+    const problem = problemOf("overloaded", `overloaded: ${detail}, after a wait for this node`);
     socket.end(textOf({ ...problem, outcome: "not_applied" }, "Retry-After: 1\r\n"));
   } else socket.end(textOf(problemOf(code, detail)));
   closeLater(socket);

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
+import { PassThrough } from "node:stream";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Scheduler } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { bufferOneChunk, gateOf, withoutReading } from "./bulk-reading.ts";
+import { bufferOneChunk, gateOf, parseInTurns, withoutReading } from "./bulk-reading.ts";
 
 const FULL = new Uint8Array(64 * 1024);
 
@@ -37,6 +38,18 @@ test("H34: a turn parses five full chunks, the others follow in their order, and
   turn();
   turn();
   assert.deepEqual(parsed.slice(10), [10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 1]);
+});
+
+test("H34: the head of a connection's first request waits for no turn, but its body does", async () => {
+  const turns: (() => void)[] = [];
+  let parsed = 0;
+  const socket = new PassThrough().on("data", ({ length }) => (parsed += length));
+  parseInTurns(socket as never, { owe() {}, run: (_, turn) => void turns.push(turn) });
+  socket.write(FULL);
+  await eventually("the body waits", () => turns.length === 1);
+  assert.equal(parsed, 4_095);
+  turns[0]?.();
+  await eventually("all is parsed", () => parsed === FULL.length);
 });
 
 test("H31: a body that waits for its turn, and then for memory, has about one chunk read", async (t) => {

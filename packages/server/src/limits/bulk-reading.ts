@@ -1,3 +1,4 @@
+/** When the bytes of a connection are read and parsed: in turns, and not while its body waits for memory. */
 import type { Socket } from "node:net";
 import type { Scheduler } from "@caucus/base";
 
@@ -21,12 +22,16 @@ export function parseInTurns(
 ): void {
   const mayParse = gateOf(socket, slices);
   const [parse] = socket.listeners("data") as [(bytes: Buffer) => void];
+  let isNew = true;
   const parsePiece = (bytes: Buffer): void => {
-    if (isHeld?.() || !mayParse(bytes)) {
+    // The deadline for the first head runs already, so that must not wait behind others' bodies.
+    const piece = isNew ? bytes.subarray(0, LARGE_CHUNK_BYTES - 1) : bytes;
+    isNew = false;
+    if (isHeld?.() || !mayParse(piece)) {
       socket.pause().unshift(bytes);
       return;
     }
-    const end = endOfPiece?.(bytes) ?? bytes.length;
+    const end = endOfPiece?.(piece) ?? piece.length;
     if (end < bytes.length) {
       socket.pause().unshift(bytes.subarray(end));
       // Takes effect in a later tick, unless the parser has by then paused the socket or handed

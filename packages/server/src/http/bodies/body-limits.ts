@@ -13,9 +13,9 @@ export const SMALL_BODY_BYTES: number = 32 * 1024;
 /** The connections whose current body has had to wait for memory. */
 const heldBack = new WeakSet<Socket>();
 
-/** Whether a request that is late has lost a part of its time to this node. */
+/** Whether a request that is late has waited for this node: for memory, or for its turn to be read. */
 export function wasHeldBack(socket: Socket): boolean {
-  return heldBack.has(socket);
+  return heldBack.has(socket) || socket.readableLength > 0;
 }
 
 /** Like `Reservation.hold`. The wait leaves the body a third of its request's time to arrive. */
