@@ -125,7 +125,10 @@ test("H31: a body that is late after its wait for memory is refused as overloade
     );
     const [waited, other] = [once(socket, "data"), once(held[1]?.socket as Socket, "data")];
     held[0]?.socket.destroy();
-    assert.match(String(await waited), /^HTTP.1.1 503 .*after a wait for this node.*"not_applied"/s);
+    assert.match(
+      String(await waited),
+      /^HTTP.1.1 503 .*after a wait for this node.*"not_applied"/s,
+    );
     assert.match(String(await other), /^HTTP.1.1 408 /);
   };
   await withServer(late, undefined, { headersTimeoutMs: 200, requestTimeoutMs: 2_000 });
