@@ -108,13 +108,12 @@ export class EventIndex {
     this.#segments.splice(this.#placeOf(from), 0, segment);
     this.#made.push(segment);
     this.#bytes += segment.bytes;
-    this.shrink();
+    this.shrink(readCounters(this.#state).history.compactedRevision);
     return segment;
   }
 
-  /** Drops what is compacted, and the oldest segments beyond its limit. */
-  shrink(): void {
-    const { compactedRevision } = readCounters(this.#state).history;
+  /** Drops what is compacted, and the oldest segments beyond its limit. It reads nothing, so a timer may call it. */
+  shrink(compactedRevision = 0): void {
     const { bytesMax = allowanceOf("eventIndex") } = this.#limits;
     for (let oldest = this.#made[0]; oldest !== undefined; oldest = this.#made[0]) {
       if (this.#bytes <= bytesMax && oldest.to.revision >= compactedRevision) return;
