@@ -154,7 +154,6 @@ test("V34: a member runs the scripts of its configuration file, and of a client'
     at("caucus.toml"),
     '[[services]]\nname = "db"\n[[services.checks]]\nargs = ["echo", "a-word"]\n',
   );
-  write({ check: { ...saying("added", "fine"), service_id: "web" } });
   const config = ["--config", at("caucus.toml")];
   const refused = await runCommand(["node", ...config]);
   assert.match(refused.err, /"db" has a check with args, which needs --local-script-checks/);
@@ -163,6 +162,10 @@ test("V34: a member runs the scripts of its configuration file, and of a client'
   assert.doesNotMatch(out, /a-word/);
   await using cluster = await RegistryCluster.start({ flags: [...config, ...flags, ALLOW] });
   const api = new ConsulApi(cluster.members.node(1));
+  // A new cluster must have no warnings, and a check for a missing instance is one.
+  await cluster.members.node(1).kill("SIGTERM");
+  write({ check: { ...saying("added", "fine"), service_id: "web" } });
+  await cluster.members.node(1).start();
   await api.settled();
   await api.register({ Name: "web" });
   await becomes(api, "node-1", "added script passing fine", "service:db script passing a-word");
