@@ -1,5 +1,6 @@
 /** `caucus lock` and `caucus elect`: run a program while holding a lock, or show who holds it. */
 
+import { hostname } from "node:os";
 import { assert, printable } from "@caucus/base";
 import {
   type AnySchema,
@@ -106,13 +107,16 @@ type LockFlags = FlagsOf<typeof LOCK_SCHEMA>;
 export const LOCK_COMMAND: CliCommand = defineCommand({
   name: "lock",
   summary: "runs a command while holding a lock",
-  about: ["Waits for the lock, runs the command, and releases the lock.", ...ABOUT_COMMAND],
+  about: [
+    "Waits for the lock, runs the command, and releases the lock. Whoever may read the lock sees the host name and process id of this caucus.",
+    ...ABOUT_COMMAND,
+  ],
   positionals: [NAME, COMMAND],
   schema: LOCK_SCHEMA,
   run: (flags, context, [name = "", ...argv], sources) =>
     flags.observe
       ? observe(flags, context, [name, ...argv], sources)
-      : hold(flags, context, { name, value: "", argv }),
+      : hold(flags, context, { name, value: `${hostname()} pid ${process.pid}`, argv }),
 });
 
 export const ELECT_COMMAND: CliCommand = defineCommand({
