@@ -27,7 +27,8 @@ const report = answerOf({
   },
   events: {
     type: "array",
-    description: "The last 32 elections and changes of members that it has seen, newest last.",
+    description:
+      "The last 32 elections and changes of members that it has seen happen, newest last.",
     items: answerOf({ at_ms: integer("In ms since 1970."), text: { type: "string" } }),
   },
 });

@@ -489,7 +489,7 @@ export interface MemberReport {
           | undefined;
         /** Its findings, in sentences. */
         readonly warnings: readonly string[];
-        /** The last 32 elections and changes of members that it has seen, newest last. */
+        /** The last 32 elections and changes of members that it has seen happen, newest last. */
         readonly events: readonly {
           /** In ms since 1970. */
           readonly atMs: number;

@@ -8,6 +8,7 @@ import { markedText } from "../parts/marks.ts";
 import { useSession } from "../parts/session.ts";
 import { visible } from "../parts/visible.tsx";
 import { moment, number, sentence } from "../parts/words.ts";
+import { eventsOf } from "./events.ts";
 import { findingsOf, type Member, spareVoters, standingText, verdictOf } from "./health.ts";
 import { GossipBadge, MemberTable } from "./member-table.tsx";
 import { Outsiders, Removed } from "./outsiders.tsx";
@@ -118,27 +119,15 @@ function Summary({ state }: { readonly state: ClusterState }): VNode {
   );
 }
 
-/** Each member remembers what it has seen since its start. The first to have seen something dates it. */
 function Events({ members }: { readonly members: readonly Member[] }): VNode {
   const [limit, setLimit] = useState(EVENTS_SHOWN);
-  const all = members
-    .flatMap(({ report }) =>
-      (report?.events ?? []).map((event, _at, seen) => {
-        // The same text can recur. Members have started at different times, so recurrences are counted from the newest.
-        const later = seen.filter(({ atMs, text }) => text === event.text && atMs > event.atMs);
-        return { ...event, id: `${later.length} ${event.text}` };
-      }),
-    )
-    .sort((a, b) => b.atMs - a.atMs);
-  const events = [...new Map(all.map((event) => [event.id, event])).values()].sort(
-    (a, b) => b.atMs - a.atMs,
-  );
+  const events = eventsOf(members);
   return (
     <Panel title="Elections and changes of members">
       {events.length === 0 && <Hint>None since the members that respond were started.</Hint>}
       <ol class="events">
-        {events.slice(0, limit).map(({ atMs, id, text }) => (
-          <li key={id}>
+        {events.slice(0, limit).map(({ atMs, text }) => (
+          <li key={`${atMs} ${text}`}>
             <time>{moment(atMs)}</time> <span>{visible(sentence(text))}</span>
           </li>
         ))}

@@ -139,7 +139,7 @@ export class RaftRunner {
       transferring: () => this.#running?.leases.handingOver(),
       poisoned: (error) => this.#raftFailed(error),
     });
-    const events = new MemberEvents();
+    const events = new MemberEvents(self.key);
     const active = createActiveMember({
       ...node,
       raft,
@@ -238,12 +238,7 @@ export class RaftRunner {
     receipts.forget(configuration.removed);
     transport.setPeers(configuration.members);
     lifecycle.background(former.note(configuration));
-    active.events.note(
-      raft.driver.view().term,
-      raft.leader()?.label,
-      configuration,
-      active.clock.wallMs(),
-    );
+    active.events.note(raft.driver.view(), active.clock.wallMs());
     autopilot.changed();
     routing.changed();
     rests.changed();

@@ -1,6 +1,12 @@
 /** What each member says about itself, for those who want to see them all at once. */
 
-import { type Configuration, EMPTY_CONFIGURATION } from "@caucus/raft";
+import {
+  type Configuration,
+  EMPTY_CONFIGURATION,
+  type MemberKey,
+  memberOf,
+  type RaftView,
+} from "@caucus/raft";
 import { askMember } from "../admin/ask-member.ts";
 import type { TrafficQuery } from "../api/load-reports.ts";
 import type { MemberEvent, MemberReport, MemberSurvey } from "../api/member-report.ts";
@@ -10,28 +16,44 @@ const EVENTS_MAX = 32;
 /** A person is waiting, and a member that takes longer is in trouble anyway. */
 const ANSWER_MS_MAX = 1_000;
 
-/** The elections and the changes of members that this process has seen. */
+type View = Pick<RaftView, "commitIndex" | "configuration" | "leader" | "term" | "vote">;
+
+/**
+ * The elections and the changes of members that this process has seen happen. What it learns afterwards,
+ * as when it joins or returns, it can't date. A majority of the voters has seen each of them.
+ */
 export class MemberEvents {
+  readonly #self: MemberKey;
   #events: readonly MemberEvent[] = [];
-  #term = 0;
-  #configuration: Configuration = EMPTY_CONFIGURATION;
+  /** The latest term that was noted, or else the one in which this process began. */
+  #term: number | undefined;
+  #logged: View["configuration"] = { index: 0, configuration: EMPTY_CONFIGURATION };
+
+  constructor(self: MemberKey) {
+    this.#self = self;
+  }
 
   /** Newest last. */
   get all(): readonly MemberEvent[] {
     return this.#events;
   }
 
-  note(term: number, leader: number | undefined, configuration: Configuration, atMs: number): void {
+  note({ commitIndex, configuration: logged, leader, term, vote }: View, atMs: number): void {
     const texts: string[] = [];
-    if (leader !== undefined && term > this.#term) {
+    const { configuration, index } = logged;
+    this.#term ??= term;
+    const elected = vote !== undefined && vote === leader && memberOf(configuration, vote);
+    if (elected && term > this.#term) {
       this.#term = term;
-      texts.push(`node ${leader} leads in term ${term}`);
+      texts.push(`node ${elected.label} leads in term ${term}`);
     }
-    const before = this.#configuration;
-    this.#configuration = configuration;
+    const before = this.#logged;
+    this.#logged = logged;
+    // A change that is not committed yet is under way. One that leaves the log is being undone.
+    const isNew = index > commitIndex || index < before.index;
     // A node that joins learns of the others, which is no change of the cluster.
-    if (before !== configuration && before.members.length > 0) {
-      texts.push(...changesOf(rolesOf(before), rolesOf(configuration)));
+    if (isNew && memberOf(before.configuration, this.#self) !== undefined) {
+      texts.push(...changesOf(rolesOf(before.configuration), rolesOf(configuration)));
     }
     if (texts.length === 0) return;
     this.#events = [
