@@ -58,6 +58,7 @@ async function showsLoad() {
     /^load\/<img src=x.*100 %\s+1\s+200 kB\s+1\s+200 kB/s,
     "[aria-label='Largest prefixes'] tbody",
   );
+  await ui.shows(/Counted at \d\d:\d\d:\d\d/);
   await client.write(`${folder}k`, "x".repeat(200_000));
   await ui.shows(/^load\/<img src=x/, "[aria-label='Busiest prefixes'] tbody");
   assert.equal(await ui.page.locator("main img").count(), 0);
@@ -385,7 +386,7 @@ async function destroysSession() {
   await put(`kv/vault/lock?acquire=${id}&flags=42`, {});
   await showsHolder(id);
   await using ui = await open("leases?lock=vault/lock");
-  await ui.shows(new RegExp(`holds\\s+session ${id}.*vault/lock`, "s"), ".claims");
+  await ui.shows(/holds\s+session <img src=x.* on edge.*vault\/lock/s, ".claims");
   await ui.shows(
     /session <img src=x.*\s+on edge\s+none\s+no limit\s+1/,
     "[aria-label='Leases that live']",

@@ -23,3 +23,13 @@ export function readingsOf(given: string): readonly string[] {
   ];
   return [...new Set(ids.filter((id) => id > 0n && id < 2n ** 64n).map(String))];
 }
+
+/** The table shows the first eight digits of a session's id. */
+export function isShortId(text: string): boolean {
+  return /^[\da-f]{8}$/i.test(text);
+}
+
+/** The lock of a claim's key, as `etcdctl lock` prints it. A short ending, such as `db`, is rather part of a name. */
+export function lockOfKey(text: string): string | undefined {
+  return /^(.+)\/(?:-?[\da-f]{11,16}|[\da-f]{8}-[\da-f-]{27})$/s.exec(text)?.[1];
+}

@@ -10,11 +10,14 @@ import { every, noneIf, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, duration, number } from "../parts/words.ts";
 import { Tags } from "../services/status.tsx";
-import { hexOf, readingsOf } from "./lease-ids.ts";
+import { hexOf, isShortId, readingsOf } from "./lease-ids.ts";
 
 const EVERY_MS = 1_000;
 const KEYS_MAX = 1_000;
 const KEYS_NAMED = 5;
+const LOCKS_NAMED = 20;
+/** Other leases whose ids begin like that of a session are rare. */
+const NEIGHBOURS_MAX = 10;
 /** The lease of a session without a time to live has the longest one that there is. */
 const TTL_MS_MAX = 9_000_000_000_000;
 
@@ -33,12 +36,33 @@ export function Remaining({ lease }: { readonly lease: Lease }): VNode {
   return <Gauge share={remainingMs / ttlMs}>{duration(remainingMs)}</Gauge>;
 }
 
-/** The first reading of the text that is the id of a lease which the user can see. */
+const UNSEEN = noneIf("not_found", "permission_denied");
+
+/** The first reading of the text that is the id of a lease which the user can see, or else a session with this short id. */
 export async function findLease(client: Client, text: string): Promise<string | undefined> {
-  for (const id of readingsOf(text))
-    if (await client.leases.show(id, { limit: 1 }).catch(noneIf("not_found", "permission_denied")))
-      return id;
+  const show = (id: string) => client.leases.show(id, { limit: 1 }).catch(UNSEEN);
+  for (const id of readingsOf(text)) if (await show(id)) return id;
+  if (!isShortId(text)) return undefined;
+  const first = BigInt(`0x${text}`) << 32n;
+  const page = { ...(first > 0n && { after: String(first - 1n) }), limit: NEIGHBOURS_MAX };
+  for (const { id } of (await client.leases.list(page).catch(UNSEEN))?.leases ?? []) {
+    const session = BigInt(id) >> 32n === first >> 32n && (await show(id))?.consulSession;
+    if (session) return session.id;
+  }
   return undefined;
+}
+
+/** Who a session is. Until that is known, and for a user who may not see it, this is its short id. */
+export function SessionName({ lease }: { readonly lease: string }): VNode {
+  const { client } = useSession();
+  const { name, node } =
+    useLive(
+      (signal) => client.leases.show(lease, { limit: 1, signal }).catch(UNSEEN),
+      () => new Promise(() => {}),
+      [lease],
+    ).value?.consulSession ?? {};
+  const shortId = BigInt(lease).toString(16).padStart(16, "0").slice(0, 8);
+  return <>{visible(`${name || shortId}${node ? ` on ${node}` : ""}`)}</>;
 }
 
 /** A text that can be read in two ways is taken as decimal, so a link never leads to another lease. */
@@ -134,15 +158,45 @@ interface EndLeaseProps {
   readonly onDone: () => Promise<void>;
 }
 
+/** Each key of a session is a lock. Of a lease, only those keys are claims that end with its id. */
+function locksOf({ consulSession, id, keyEncoding, keys }: Lease): readonly string[] {
+  const ending = `/${consulSession?.id ?? hexOf(id)}`;
+  return keys
+    .map((key) =>
+      keyEncoding === "base64"
+        ? new TextDecoder().decode(Uint8Array.from(atob(key), (byte) => byte.charCodeAt(0)))
+        : key,
+    )
+    .flatMap((key) =>
+      key.endsWith(ending) ? key.slice(0, -ending.length) : consulSession ? key : [],
+    );
+}
+
+interface SomeProps {
+  readonly names: readonly string[];
+  readonly shown: number;
+  readonly count: number;
+}
+
+function Some({ count, names, shown }: SomeProps): VNode | null {
+  if (count === 0) return null;
+  return (
+    <ul class="code">
+      {names.slice(0, shown).map((name) => (
+        <li key={name}>{visible(name)}</li>
+      ))}
+      {count > shown && <li>and {number(count - shown)} more</li>}
+    </ul>
+  );
+}
+
 /** This is also how a lock is ended: many holders would not notice that only their key is gone. */
 export function EndLease({ id, label, onDone }: EndLeaseProps): VNode {
   const { client } = useSession();
   const plan = async (): Promise<Plan> => {
-    const {
-      consulSession: session,
-      keyCount,
-      keys,
-    } = await client.leases.show(id, { limit: KEYS_NAMED });
+    const lease = await client.leases.show(id, { limit: KEYS_MAX });
+    const { consulSession: session, keyCount, keys, more } = lease;
+    const locks = locksOf(lease);
     const { behavior = "delete", lockDelayMs = 0 } = session ?? {};
     return {
       question: session
@@ -151,16 +205,18 @@ export function EndLease({ id, label, onDone }: EndLeaseProps): VNode {
       body: (
         <>
           <p>
-            This {behavior}s {counted(keyCount, "key")} and any that it gets meanwhile, and ends its
-            locks. Its program may go on as the holder until it notices that.
+            This {behavior}s {counted(keyCount, "key")} and any that it gets meanwhile.
             {lockDelayMs > 0 && ` Nobody can acquire those keys for ${duration(lockDelayMs)}.`}
           </p>
-          <ul class="code">
-            {keys.map((key) => (
-              <li key={key}>{visible(key)}</li>
-            ))}
-            {keyCount > keys.length && <li>and {number(keyCount - keys.length)} more</li>}
-          </ul>
+          {!session && <Some names={keys} shown={KEYS_NAMED} count={keyCount} />}
+          {(locks.length > 0 || more) && (
+            <p>
+              It ends its claims to {counted(locks.length, "lock")}
+              {more && `, and any beyond its first ${number(keys.length)} keys`}. Where it is the
+              holder, another can take over, while its program may go on until it notices that.
+            </p>
+          )}
+          <Some names={locks} shown={LOCKS_NAMED} count={session ? keyCount : locks.length} />
         </>
       ),
       act: () => client.leases.revoke(id).then(onDone),

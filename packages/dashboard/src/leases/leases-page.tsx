@@ -6,7 +6,7 @@ import { useSession } from "../parts/session.ts";
 import { every, noneIf, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { number } from "../parts/words.ts";
-import { readingsOf } from "./lease-ids.ts";
+import { isShortId, readingsOf } from "./lease-ids.ts";
 import { findLease, LeaseView, Remaining, timeToLive } from "./lease-view.tsx";
 import { Locks } from "./lock-list.tsx";
 import { LockView, type Place } from "./lock-view.tsx";
@@ -21,7 +21,7 @@ export function LeasesPage({ query }: Route): VNode {
   const { find = "", lease = "", lock = "" } = place;
   const openLease = async (text: string): Promise<void> => {
     const { hash } = location;
-    const isUnclear = readingsOf(text).length > 1;
+    const isUnclear = readingsOf(text).length > 1 || isShortId(text);
     const found = isUnclear ? await findLease(client, text).catch(() => undefined) : undefined;
     if (location.hash === hash) go("leases", { ...place, lease: found ?? text });
   };

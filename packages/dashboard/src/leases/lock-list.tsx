@@ -8,15 +8,20 @@ import { every, useGrowing, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, number } from "../parts/words.ts";
 import { hasText } from "../services/search.ts";
-import { leaseOfSession } from "./lease-ids.ts";
+import { leaseOfSession, lockOfKey } from "./lease-ids.ts";
+import { SessionName } from "./lease-view.tsx";
+import { CONSUL_LOCK } from "./lock-claims.ts";
 import type { Place } from "./lock-view.tsx";
 
 const EVERY_MS = 2_000;
 const FIRST_ROWS = 12;
 const PAGE_LOCKS = 1_000;
+/** The rank of a name that only contains what is searched. */
+const PARTLY = 3;
 
 interface Row {
   readonly name: string;
+  readonly rank: number;
   readonly isText: boolean;
   readonly lease: string;
   /** Undefined for Consul's locks. */
@@ -25,21 +30,34 @@ interface Row {
   readonly contenders: number | undefined;
 }
 
+/** Exact names come first, then those that differ in case, then the lock of a claim's key. */
+function rankOf(name: string, key: string, find: string): number | undefined {
+  if (name === find) return 0;
+  if (name.toLowerCase() === find.toLowerCase()) return 1;
+  if (name === lockOfKey(find) || key === find) return 2;
+  return hasText([key], find) ? PARTLY : undefined;
+}
+
 async function readLocks(client: Client, find: string, limit: number, signal: AbortSignal) {
   const rows = new Map<string, Row>();
+  // An exact match may be on any page.
+  const wantsMore = (): boolean => rows.size <= limit || find !== "";
   for (const of of ["leases", "sessions"] as const) {
     let after: string | undefined;
     do {
       const page = await client.listLocks({ of, after, limit: PAGE_LOCKS, signal });
       for (const { lease, name: key, nameEncoding, waiters } of page.locks) {
         const slash = key.lastIndexOf("/");
-        const isContender =
-          of === "sessions" && slash > 0 && leaseOfSession(key.slice(slash + 1)) === lease;
-        const name = isContender ? key.slice(0, slash) : key;
-        if (!hasText([key], find)) continue;
-        const id = `${of} ${isContender} ${name}`;
+        const isConsul = of === "sessions" && slash > 0;
+        const isContender = isConsul && leaseOfSession(key.slice(slash + 1)) === lease;
+        const name =
+          isContender || (isConsul && key.endsWith(CONSUL_LOCK)) ? key.slice(0, slash) : key;
+        const id = `${of} ${isContender} ${isContender ? name : key}`;
+        const rank = rankOf(name, key, find);
+        if (rank === undefined || (rank === PARTLY && rows.size > limit && !rows.has(id))) continue;
         rows.set(id, {
           name,
+          rank,
           isText: nameEncoding !== "base64",
           lease,
           waiters: of === "leases" ? waiters : undefined,
@@ -47,10 +65,11 @@ async function readLocks(client: Client, find: string, limit: number, signal: Ab
         });
       }
       after = page.next;
-    } while (after !== undefined && rows.size <= limit);
-    if (rows.size > limit) break;
+    } while (after !== undefined && wantsMore());
+    if (!wantsMore()) break;
   }
-  return { rows: [...rows].slice(0, limit), isCut: rows.size > limit };
+  const ranked = [...rows].sort(([, a], [, b]) => a.rank - b.rank);
+  return { rows: ranked.slice(0, limit), isCut: rows.size > limit };
 }
 
 interface LocksProps {
@@ -68,10 +87,13 @@ export function Locks({ find: given, place }: LocksProps): VNode | null {
     return mayRead ? <LockTable find={find} place={place} /> : null;
   return (
     <>
-      {find !== "" && (
-        <Hint>
-          <a href={hrefOf("leases", { ...place, lock: find })}>Look up the lock {visible(find)}</a>
-        </Hint>
+      {[find, lockOfKey(find)].map(
+        (lock) =>
+          lock && (
+            <Hint key={lock}>
+              <a href={hrefOf("leases", { ...place, lock })}>Look up the lock {visible(lock)}</a>
+            </Hint>
+          ),
       )}
       <Lacks
         right="leases:manage"
@@ -113,7 +135,7 @@ function LockTable({ find, place }: LocksProps): VNode {
                   <td>
                     {contenders === undefined ? (
                       <a class="code" href={linkOf({ lease })}>
-                        {waiters === undefined ? "a session" : lease}
+                        {waiters === undefined ? <SessionName lease={lease} /> : lease}
                       </a>
                     ) : (
                       `semaphore of ${counted(contenders, "session")}`

@@ -7,7 +7,7 @@ import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, useGrowing, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
-import { counted, number, size } from "../parts/words.ts";
+import { counted, moment, number, size } from "../parts/words.ts";
 
 const TOP_EVERY_MS = 2_000;
 /** The API gives no more. */
@@ -120,6 +120,7 @@ function Usage({ prefix, sort }: View): VNode {
     (signal, limit) =>
       client
         .usage(prefix, { limit: Math.min(limit, ROWS_MAX), signal, timeoutMs: 60_000 })
+        .then((usage) => ({ ...usage, atMs: Date.now() }))
         .catch((thrown: unknown) => CaucusError.from(thrown)),
     () => new Promise(() => {}),
     [prefix],
@@ -181,7 +182,7 @@ function Usage({ prefix, sort }: View): VNode {
               )}
               <Hint>
                 In all, {counted(usage.total.keys, "key")} with {size(usage.total.bytes)}, and{" "}
-                {size(usage.total.historyBytes)} of history.
+                {size(usage.total.historyBytes)} of history. Counted at {moment(usage.atMs)}.
               </Hint>
             </>
           )
