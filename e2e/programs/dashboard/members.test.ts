@@ -31,6 +31,8 @@ async function start(
 }
 
 async function isHealthyWithStandby() {
+  // A node that joins later gets the log before and after these in separate messages.
+  for (const _ of [1, 2]) await client.write("large", "x".repeat(1_000_000));
   await start(2, "--join", "--standby");
   await using ui = await open("cluster");
   await ui.shows(/^Healthy.*Node 2 is a learner: it is a standby/s, ".verdict");
@@ -105,12 +107,34 @@ async function showsRemoved() {
   await using own = await open("operations", cluster.members.node(3));
   await own.shows(/This node was removed.*node 1/s);
   assert.equal(await own.page.locator("main button").count(), 0);
+  await own.shows(/caucus rejoin --discard-data/);
   await using ui = await open("cluster");
   await ui.shows(/not members.*3\s+removed.*Agents\s+This node knows of none/s);
+  await ui.click("link", "Operations");
+  await ui.shows(/caucus rejoin --discard-data/);
+}
+
+async function namesSilentLearner() {
+  await cluster.members.node(2).kill();
+  await using ui = await open("cluster");
+  await ui.shows(/^Degraded.*Learner 2 does not respond/s, ".verdict");
+}
+
+async function listsNoOldChange() {
+  // After this restart, nobody remembers what has happened to the nodes 2 and 3.
+  const first = cluster.members.node(1);
+  await first.kill();
+  await first.start();
+  await cluster.members.ready([first]);
+  await cluster.members.ready([await start(4, "--join")]);
+  await using ui = await open("cluster");
+  await ui.shows(/^4\s+learner\s/, rowOf(4));
+  await ui.shows(/Node 4 has become a learner/, ".events");
+  assert.doesNotMatch(await ui.page.locator(".events").innerText(), /Node [23]/);
 }
 
 async function offersNothingWithoutQuorum() {
-  const node = await start(4, "--join");
+  const node = cluster.members.node(4);
   await eventually("it votes", () => client.promote(4));
   await using ui = await open("operations");
   await ui.shows(/^4\s+voter\s/, rowOf(4));
@@ -144,5 +168,7 @@ describe("the members in the dashboard", NEEDS_CHROMIUM, () => {
   it("plans a change from the members as they are, though the page is behind", plansFromNow);
   it("sends a change once, and shows its outcome after the dialog was left", sendsOnce);
   it("takes a removed node neither for an agent nor for a member", showsRemoved);
+  it("says that a learner is why the cluster is degraded", namesSilentLearner);
+  it("lists no old change as new when a node that joins reads the log", listsNoOldChange);
   it("promises no change without a quorum", offersNothingWithoutQuorum);
 });

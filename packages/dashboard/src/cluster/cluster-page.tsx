@@ -77,6 +77,9 @@ function remarksOf({ cluster, explanation, members, reasons }: ClusterState) {
   const isGood = (text: string): boolean => text.startsWith("the cluster survives");
   const general = [
     ...told.filter((text) => !isGood(text)),
+    ...members
+      .filter(({ answers, role }) => role === "learner" && !answers)
+      .map(({ id }) => `learner ${id} does not respond`),
     ...explanation.upgrade.slice(1),
     ...reasons,
   ];

@@ -4,6 +4,7 @@ import { CaucusError, type Client, type KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
 import { type Member, spareVoters, standingText, toleranceText } from "../cluster/health.ts";
 import type { ClusterState } from "../cluster/use-cluster.ts";
+import { causeOf } from "../parts/blocks.tsx";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { PATIENTLY, useSession } from "../parts/session.ts";
 import type { Live } from "../parts/use-live.ts";
@@ -21,6 +22,17 @@ interface Change {
   readonly after: readonly Member[];
   readonly obstacle?: string | undefined;
   readonly send: (client: Client) => Promise<unknown>;
+}
+
+/** For `catch`. The cluster's refusal offers to force the change, which only the command can. */
+function forcedBy(words: string): (thrown: unknown) => never {
+  return (thrown) => {
+    const error = CaucusError.from(thrown);
+    const { code, outcome, reason } = error;
+    if (reason !== "no_majority" && reason !== "not_caught_up") throw error;
+    const advice = `This page forces nothing, but "caucus cluster ${words} --force" does.`;
+    throw new CaucusError(code, `${causeOf(error)} ${advice}`, { outcome });
+  };
 }
 
 function obstacleOf(
@@ -93,19 +105,19 @@ function changesOf(
         text: "Its disk then counts towards a majority, and it can become the leader. The cluster refuses this until it has caught up.",
         after: withRole("voter"),
         obstacle: silence,
-        send: (client) => client.promote(id, PATIENTLY),
+        send: (client) => client.promote(id, PATIENTLY).catch(forcedBy(`promote ${id}`)),
       },
     Demote: role === "voter" && {
       question: `Take the vote from node ${id}?`,
       text: `It stays a member, as a learner with all the data, until you promote it.${election}`,
       after: withRole("learner"),
-      send: (client) => client.demote(id, PATIENTLY),
+      send: (client) => client.demote(id, PATIENTLY).catch(forcedBy(`demote ${id}`)),
     },
     Remove: {
       question: `Remove node ${id}?`,
       text: `It leaves the cluster for good, and serves no more requests: it can come back only with an empty data directory.${election}${apiAddress === location.host ? " It serves this page, so go on at another member." : ""}`,
       after: members.filter((each) => each !== member),
-      send: (client) => client.removeMember(id, PATIENTLY),
+      send: (client) => client.removeMember(id, PATIENTLY).catch(forcedBy(`remove ${id}`)),
     },
   };
 }
@@ -137,7 +149,12 @@ export function MemberChanges({
 export function Add({ live, node, state }: Scene & { readonly node: KnownMember }): VNode {
   const { isRemoved, rpcAddress = "" } = node;
   const id = Number(node.id);
-  if (isRemoved) return <>Stop it; caucus rejoin empties it for a return.</>;
+  if (isRemoved)
+    return (
+      <span>
+        Stop it; <code>caucus rejoin --discard-data</code> empties it for a return.
+      </span>
+    );
   if (!Number.isInteger(id) || state.members.some((member) => member.id === id))
     return <>A member has its id; see caucus cluster explain.</>;
   const changeOf = (after: readonly Member[]): Change => ({

@@ -5,7 +5,7 @@ import { RoleBadge } from "../cluster/member-table.tsx";
 import { Outsiders, Removed } from "../cluster/outsiders.tsx";
 import { useCluster } from "../cluster/use-cluster.ts";
 import { Hint, Lacks, Panel, Show, Table } from "../parts/blocks.tsx";
-import { useSession } from "../parts/session.ts";
+import { NEEDS_TOKEN, useSession } from "../parts/session.ts";
 import { Backups } from "./backups.tsx";
 import { Add, MemberChanges } from "./member-changes.tsx";
 
@@ -66,7 +66,10 @@ function Members({ backups }: { readonly backups: VNode }): VNode {
               </Table>
               <Hint>
                 {standingText(shown.cluster, shown.members)} To add a member, start it with{" "}
-                <code>caucus node --id N --seed HOST:PORT</code>. If it waits, it appears here.
+                <code>
+                  caucus node --id N --seed HOST:PORT{NEEDS_TOKEN && " --secret-file FILE"}
+                </code>
+                . If it waits, it appears here.
               </Hint>
             </>
           )}

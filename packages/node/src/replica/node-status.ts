@@ -139,7 +139,7 @@ function reasonsOf(view: StatusView): string[] {
 export function removalAdvice(label: number): string {
   return (
     "this node was permanently removed from the cluster. Stop it. To bring it back as a new member, empty its data " +
-    `directory with "caucus rejoin", start it, and run "caucus cluster add ${label}"`
+    `directory with "caucus rejoin --discard-data", start it, and run "caucus cluster add ${label}"`
   );
 }
 
