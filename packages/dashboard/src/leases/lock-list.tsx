@@ -7,7 +7,7 @@ import { useSession } from "../parts/session.ts";
 import { every, useGrowing, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, number } from "../parts/words.ts";
-import { hasText } from "../services/search.ts";
+import { hasExactly, hasText } from "../services/search.ts";
 import { leaseOfSession, lockOfKey } from "./lease-ids.ts";
 import { SessionName } from "./lease-view.tsx";
 import { CONSUL_LOCK } from "./lock-claims.ts";
@@ -33,7 +33,7 @@ interface Row {
 /** Exact names come first, then those that differ in case, then the lock of a claim's key. */
 function rankOf(name: string, key: string, find: string): number | undefined {
   if (name === find) return 0;
-  if (name.toLowerCase() === find.toLowerCase()) return 1;
+  if (hasExactly([name], find)) return 1;
   if (name === lockOfKey(find) || key === find) return 2;
   return hasText([key], find) ? PARTLY : undefined;
 }
