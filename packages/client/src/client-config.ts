@@ -68,7 +68,7 @@ export const CLIENT_OPTIONS: NumberOptions<
 > = {
   timeoutMs: { default: 5_000, max: 60_000, unit: "ms" },
   callsMax: 64,
-  retryPauseMs: { default: 50, max: 10_000, unit: "ms" },
+  retryPauseMs: { default: 50, max: 60_000, unit: "ms" },
   silenceMs: { default: 22_000, unit: "ms" },
 };
 

@@ -59,7 +59,9 @@ export async function attempt(
   { cluster, signal, timeoutMs, transport }: AttemptOptions,
 ): Promise<AttemptOutcome> {
   const scope = new Scope(signal);
-  scope.endAt(clock.monotonicMs() + timeoutMs, () => silence(endpoint, timeoutMs));
+  const startTimeout = (): void =>
+    scope.endAt(clock.monotonicMs() + timeoutMs, () => silence(endpoint, timeoutMs));
+  startTimeout();
   try {
     const { isDownload } = request;
     const { bytes, header, status, text } = await transport.send({
@@ -73,6 +75,7 @@ export async function attempt(
       body: JSON.stringify(request.body),
       signal: isDownload ? new Scope(scope.signal, signal).signal : scope.signal,
       isDownload,
+      onProgress: startTimeout,
     });
     const answering = header(CLUSTER_HEADER);
     const body = bytes ?? parseJson(text);

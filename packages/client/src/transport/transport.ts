@@ -13,6 +13,8 @@ export interface TransportRequest {
   readonly signal: AbortSignal;
   /** Whether a response with status 200 comes as `bytes`, as soon as its head is there. */
   readonly isDownload?: boolean | undefined;
+  /** @internal Restarts the timeout of this attempt. Only the dashboard's transport calls it. */
+  readonly onProgress?: (() => void) | undefined;
 }
 
 export interface TransportResponse {
