@@ -135,12 +135,14 @@ async function explainsConflicts() {
   await client.write("both", "other", { flags: "42", lease });
   await ui.shows(/The key has changed since you began/);
   await ui.click("button", "Save");
-  await ui.shows(/Yours\s+mine/, ".conflict");
+  await ui.shows(/Yours.*mine/s, ".conflict");
   await field(ui).fill("merged");
-  await ui.shows(/Yours\s+merged.*\+ merged/s, ".conflict");
+  await ui.shows(/Yours.*merged.*\+ merged/s, ".conflict");
   await client.leases.revoke(lease);
-  await ui.click("button", "Replace it with mine");
   await ui.shows(/or its lease has ended/, ".conflict");
+  ui.expectFailedRequests();
+  await ui.click("button", "Create it again…");
+  await ui.shows(/has ended, or is another user's/, "dialog");
   await ui.click("button", "Create it again");
   await becomes("both", "merged");
   assert.equal((await client.get("both"))?.flags, "42");
@@ -166,6 +168,7 @@ async function followsLeftSave() {
   const saveAndLeave = async (button: string) => {
     const held = await ui.holdRequest(/api\/txn/);
     await ui.click("button", button);
+    await ui.page.keyboard.press("Escape");
     await ui.click("link", "Nodes");
     await ui.shows(/late \(being saved\)/);
     return await held();
@@ -175,6 +178,7 @@ async function followsLeftSave() {
   await (await saveAndLeave("Save")).continue();
   await ui.click("link", "late (Save has failed)");
   await ui.shows(/theirs\s+Yours\s+mine/, ".conflict");
+  await ui.click("button", "Replace it with mine…");
   const request = await saveAndLeave("Replace it with mine");
   // The view that returns must read the key before the write, or that read alone would show the result.
   const read = ui.page.waitForResponse(/api\/consistent_read/);

@@ -113,6 +113,7 @@ async function editsKeys() {
   await ui.shows(/not saved.*Stored, at revision \d+\s+theirs\s+Yours\s+mine/s);
   assert.equal((await client.get("edit/k"))?.value, "theirs");
   await ui.isAccessible();
+  await ui.click("button", "Replace it with mine…");
   await ui.click("button", "Replace it with mine");
   await ui.click("link", "History");
   await ui.shows(/Version 3.*− theirs\s+\+ mine.*Version 2.*− one\s+\+ theirs.*Version 1/s);

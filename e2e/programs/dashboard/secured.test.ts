@@ -1,22 +1,26 @@
 /** The dashboard of a cluster with a secret: rights that change, ways to reach it, and a lost quorum. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { type AgentProcess, ask, RegistryCluster } from "@caucus/cli/testing";
 import { authorityBundle, createSecret } from "@caucus/security";
+import { JwtIssuer } from "@caucus/security/testing";
 import type { Browser } from "playwright-core";
+import { temporaryFolder } from "../../testing/programs.ts";
 import { withPrograms } from "../stage.ts";
 import { launchBrowser, NEEDS_CHROMIUM, type Visit, visit } from "./visit.ts";
 
 const secret = createSecret();
+const issuer = new JwtIssuer();
 const TOKEN = "Password, token or JWT";
 
 let browser: Browser;
 let cluster: RegistryCluster;
 let agent: AgentProcess;
+let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 
 const member = () => cluster.members.node(1);
 
@@ -100,6 +104,56 @@ async function keepsDraftWithoutRight() {
   ui.expectFailedRequests();
   await ui.click("button", "Save");
   await ui.shows(/may not write/, ".editor");
+}
+
+async function signsInWithJwt() {
+  await using ui = await visit(browser, `https://${member().apiAddress}/ui/#/keys?key=jwt`);
+  ui.expectFailedRequests();
+  await ui.enter(TOKEN, issuer.sign({ exp: Math.floor(Date.now() / 1_000) - 600 }));
+  await ui.shows(/^(?!.*password).*expired/, ".notice.bad");
+  await ui.enter(TOKEN, issuer.sign({ roles: ["reader"] }));
+  await ui.shows(/Sign out\s+jwt:alice/, ".who");
+  await followsKey(ui, "jwt");
+  assert.doesNotMatch(await ui.page.locator("main").innerText(), /Edit|Delete…/);
+  await cluster.caucus("auth", "user", "set", "jwt:alice", "--disabled");
+  await ui.shows(/Sign in to Caucus/);
+}
+
+async function dropsBackupAtSignOut() {
+  await using ui = await signIn((await tokenOf("leaving", "admin")).token, "operations");
+  await ui.click("button", "Download a backup…");
+  const held = await ui.holdRequest(/api\/backup\?/);
+  await ui.click("button", "Download a backup");
+  const request = await held();
+  await ui.click("button", "Close");
+  let downloads = 0;
+  ui.page.on("download", () => downloads++);
+  await ui.click("button", /^Sign out/);
+  await ui.shows(/Sign in to Caucus/);
+  await request.continue();
+  await ui.enter(TOKEN, (await tokenOf("next", "admin")).token);
+  await ui.click("link", "Operations");
+  await ui.click("button", "Download a backup…");
+  await ui.click("button", "Download a backup");
+  await ui.page.locator("dialog").waitFor({ state: "detached" });
+  await eventually("the later backup is saved", () => downloads > 0);
+  assert.equal(downloads, 1);
+}
+
+async function keepsFocusAfterDemote() {
+  const { label } = await cluster.members.leader();
+  const other = label === 3 ? 2 : 3;
+  await using ui = await signIn((await tokenOf("demoting", "admin")).token, "operations");
+  const row = `tr:has(th:text-is("${other}"))`;
+  for (const [change, role] of [
+    ["Demote", /learner/],
+    ["Promote", /voter/],
+  ] as const) {
+    await ui.click("button", `${change}…`, row);
+    await ui.click("button", change);
+    await ui.shows(role, row);
+    await ui.hasFocusIn("tr");
+  }
 }
 
 async function offersWhatItCannotJudge() {
@@ -213,13 +267,24 @@ async function signsInWithoutQuorum() {
 
 describe("the dashboard of a cluster with a secret", NEEDS_CHROMIUM, () => {
   before(async () => {
+    folder = await temporaryFolder();
+    const keys = join(folder.path, "jwks");
+    writeFileSync(keys, JwtIssuer.keySet(issuer));
+    const flags = [
+      `--jwt-keys-file=${keys}`,
+      `--jwt-issuer=${issuer.issuer}`,
+      `--jwt-audience=${issuer.audience}`,
+    ];
     [browser, cluster] = await Promise.all([
       launchBrowser(),
-      RegistryCluster.start({ size: 3, secret }),
+      RegistryCluster.start({ size: 3, secret, flags }),
     ]);
     agent = await cluster.addAgent("edge");
   });
-  after(() => Promise.all([browser.close(), cluster[Symbol.asyncDispose]()]));
+  after(async () => {
+    await Promise.all([browser.close(), cluster[Symbol.asyncDispose]()]);
+    await folder[Symbol.asyncDispose]();
+  });
 
   it(
     "offers what the rights allow as they change, and forgets its place at the end",
@@ -230,6 +295,9 @@ describe("the dashboard of a cluster with a secret", NEEDS_CHROMIUM, () => {
     keepsDraftOverRevocation,
   );
   it("shows unsaved text after the right to write it has ended", keepsDraftWithoutRight);
+  it("signs in with a JWT, with its roles, until its user is disabled", signsInWithJwt);
+  it("stops a backup at Sign out", dropsBackupAtSignOut);
+  it("keeps the focus in the row of a member whose buttons change", keepsFocusAfterDemote);
   it("hides no page if it is not told the rights", offersWhatItCannotJudge);
   it("works at an agent", worksAtAgent);
   it("works in a browser that trusts the authority, and checks the certificate", trustsAuthority);

@@ -46,6 +46,8 @@ export interface Visit extends AsyncDisposable {
   holdUpdates(): Promise<unknown>;
   /** Resolves once the element is wholly within the window, and within the list that has it. */
   hasInSight(selector: string): Promise<unknown>;
+  /** Resolves once such an element has the focus, or something within one. */
+  hasFocusIn(selector: string): Promise<unknown>;
   /** Fails for what axe-core finds serious, in the light and in the dark. */
   isAccessible(): Promise<void>;
 }
@@ -107,6 +109,10 @@ export async function visit(
             observer.disconnect();
             resolve(intersectionRatio > 0.99);
           }).observe(document.querySelector(${JSON.stringify(selector)})))`),
+      ),
+    hasFocusIn: (selector) =>
+      eventually(`the focus is in ${selector}`, () =>
+        page.evaluate(`document.activeElement.closest(${JSON.stringify(selector)}) !== null`),
       ),
     async isAccessible() {
       if (await page.evaluate("typeof axe === 'undefined'")) {

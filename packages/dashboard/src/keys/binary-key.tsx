@@ -6,6 +6,7 @@ import { useSession } from "../parts/session.ts";
 import { every, useLive, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { number, size } from "../parts/words.ts";
+import { LostLock } from "./effects.tsx";
 import { changedMeanwhile } from "./guarded-writes.ts";
 import { Value } from "./value.tsx";
 
@@ -32,7 +33,12 @@ export function BinaryKey({
   const found = live.value?.found;
   const plan = (): Plan => ({
     question: `Delete the key that is ${base64} in base64?`,
-    body: <p>It is deleted, unless it changes meanwhile. The dashboard can't put it back.</p>,
+    body: (
+      <>
+        <p>It is deleted, unless it changes meanwhile. The dashboard can't put it back.</p>
+        {found && <LostLock of={found} />}
+      </>
+    ),
     async act() {
       const conditions = [{ ...named, mod_revision: found?.modRevision ?? 0 }];
       const guarded = keys.transaction({ conditions, success: [{ op: "delete", ...named }] });

@@ -28,7 +28,7 @@ export interface Draft extends DraftPlace {
 type Attempt =
   | { readonly kind: "sent" }
   | { readonly kind: "failed"; readonly error: CaucusError }
-  | { readonly kind: "conflict"; readonly stored: Version | undefined };
+  | { readonly kind: "conflict" };
 
 interface OpenEditor {
   readonly live?: Pick<Live<unknown>, "refresh"> | undefined;

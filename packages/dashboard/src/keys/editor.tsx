@@ -2,11 +2,12 @@
 import { CaucusError } from "@caucus/client";
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { Failure, Hint } from "../parts/blocks.tsx";
+import { Failure } from "../parts/blocks.tsx";
 import { Confirm, type Plan, useAction } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
 import type { Live } from "../parts/use-live.ts";
-import { number } from "../parts/words.ts";
+import { visible } from "../parts/visible.tsx";
+import { Conflict, contentOf } from "./conflict.tsx";
 import {
   type Draft,
   type DraftPlace,
@@ -17,10 +18,9 @@ import {
   keepDraft,
   useOpenEditor,
 } from "./drafts.ts";
-import { replace, type Version } from "./guarded-writes.ts";
+import { type Content, changedMeanwhile, replace, type Version } from "./guarded-writes.ts";
 import type { KeyState } from "./use-key.ts";
-import { Difference, Value } from "./value.tsx";
-import { bestForm, bytesOf, editedAs, fieldTextOf, isHex, isJson, isSame } from "./value-forms.ts";
+import { bestForm, bytesOf, editedAs, fieldTextOf, isJson, isSame } from "./value-forms.ts";
 
 interface EditorProps {
   /** For a new key, only a suggestion. */
@@ -62,37 +62,39 @@ function useDraft({ close, live, name }: EditorProps) {
     (isTouched(changed) || changed.attempt?.kind === "sent" ? keepDraft : forgetDraft)(changed);
     setUntouched(changed);
   };
-  const save = async (): Promise<void> => {
-    const { attempt, isInDoubt = false, key, seen } = draft;
-    const before = attempt?.kind === "conflict" ? attempt.stored : seen;
+  /** Resolves with false after a conflict. The draft keeps the outcome, since its editor may be left. */
+  const write = async (over: Version | undefined, content: Content): Promise<boolean> => {
+    const { isInDoubt = false, key } = draftAt(place) ?? draft;
+    // Sign out discards the draft, and a late answer must not bring it back.
+    const settle = (part: Partial<Draft>): void => draftAt(place) && change(part);
+    const isOwn = async (): Promise<boolean> => {
+      const stored = await client.bytes().get(key);
+      return stored !== undefined && isSame(stored.value, content.value);
+    };
     try {
-      const value = bytesOf(draft.form, draft.text);
-      const content = { value, lease: before?.lease, flags: (before ?? seen)?.flags };
-      change({ attempt: { kind: "sent" } });
-      const outcome = await replace(client, key, before, content);
-      if (outcome.kind === "conflict") {
-        const stored = outcome.theirs;
-        const isOwn = isInDoubt && stored && isSame(stored.value, value);
-        if (!isOwn) return change({ attempt: { kind: "conflict", stored } });
-      }
-      // Or the editor would give way to the old value.
+      change({ attempt: { kind: "sent" }, isInDoubt });
+      const isSaved = (await replace(client, key, over, content)) || (isInDoubt && (await isOwn()));
+      // Or what follows would show the old value.
       await (editorAt(place)?.live ?? live)?.refresh();
-      endDraft(place, key);
+      if (isSaved) endDraft(place, key);
+      else settle({ attempt: { kind: "conflict" }, isInDoubt });
+      return isSaved;
     } catch (thrown) {
       const error = CaucusError.from(thrown);
-      change({
+      settle({
         attempt: { kind: "failed", error },
         isInDoubt: isInDoubt || error.outcome === "unknown",
       });
+      throw error;
     }
   };
-  return { change, draft, isResumed: resumed !== undefined, save };
+  return { change, draft, isResumed: resumed !== undefined, write };
 }
 
 export function Editor(props: EditorProps): VNode {
-  const { change, draft, isResumed, save } = useDraft(props);
-  const { attempt, form, isNew, key, seen, text } = draft;
-  const [isBusy, conflict] = [attempt?.kind === "sent", attempt?.kind === "conflict" && attempt];
+  const { change, draft, isResumed, write } = useDraft(props);
+  const { attempt, form, isNew, seen, text } = draft;
+  const [isBusy, isConflict] = [attempt?.kind === "sent", attempt?.kind === "conflict"];
   const { error: refusal, run } = useAction();
   const error = refusal ?? (attempt?.kind === "failed" && attempt.error);
   const wasJson = useMemo(() => seen !== undefined && bestForm(seen.value) === "JSON", [seen]);
@@ -102,36 +104,28 @@ export function Editor(props: EditorProps): VNode {
     [],
   );
   const now = props.live?.value;
-  const hasChanged = !conflict && !isBusy && now && now.current?.modRevision !== seen?.modRevision;
+  const hasChanged =
+    !isConflict && !isBusy && now && now.current?.modRevision !== seen?.modRevision;
+  // The draft has the failure, and shows it for as long as it applies.
+  const save = async (): Promise<unknown> => write(seen, contentOf(draft)).catch(() => {});
+  const overwrite = async (current: Version | undefined, content: Content): Promise<void> => {
+    if (!(await write(current, content))) throw changedMeanwhile();
+  };
   return (
     <form
       ref={element}
       class="editor"
       onSubmit={(event) => {
         event.preventDefault();
-        void run(save);
+        if (!isBusy && !isConflict) void run(save);
       }}
     >
       {isResumed && <p class="notice warn">This is your unsaved text, and not what is stored.</p>}
-      {isNew && (
-        <label>
-          Key
-          <input
-            class="code"
-            value={key}
-            onInput={({ currentTarget }) =>
-              change({ key: currentTarget.value, isInDoubt: false, attempt: undefined })
-            }
-            readOnly={isBusy}
-            required
-            spellcheck={false}
-          />
-        </label>
-      )}
+      {isNew && <KeyField draft={draft} change={change} />}
       <label>
         Value
         <textarea
-          rows={conflict ? 6 : 14}
+          rows={14}
           value={text}
           onInput={({ currentTarget }) => change({ text: currentTarget.value })}
           readOnly={isBusy}
@@ -142,13 +136,6 @@ export function Editor(props: EditorProps): VNode {
       {wasJson && form !== "hex" && !isJson(text) && (
         <p class="notice warn">The value was JSON, and this is not.</p>
       )}
-      {hasChanged && (
-        <p class="notice warn" role="status">
-          The key has changed since you began. Save shows you both versions first.
-        </p>
-      )}
-      {conflict && <BothVersions draft={draft} stored={conflict.stored} />}
-      {error && <Failure error={error} />}
       <div class="actions">
         <label class="inline">
           <input
@@ -160,18 +147,58 @@ export function Editor(props: EditorProps): VNode {
           Edit as hex
         </label>
         {!isBusy && <Leave draft={draft} />}
-        <button type="submit" class="primary" disabled={isBusy}>
-          {conflict ? (conflict.stored ? "Replace it with mine" : "Create it again") : "Save"}
+        <button type="submit" class="primary" aria-disabled={isBusy || isConflict}>
+          Save
         </button>
       </div>
+      {error && <Failure error={error} />}
+      {hasChanged && (
+        <p class="notice warn" role="status">
+          The key has changed since you began. Save shows you both versions first.
+        </p>
+      )}
+      {isConflict && <Conflict draft={draft} live={props.live} overwrite={overwrite} />}
     </form>
+  );
+}
+
+function KeyField({
+  change,
+  draft: { attempt, key, name },
+}: Pick<ReturnType<typeof useDraft>, "change" | "draft">): VNode {
+  // A field drops line breaks, so the folders that have one stand before it.
+  const [fixed = ""] = /^.*[\r\n][^/]*\/?/s.exec(name) ?? [];
+  return (
+    <label>
+      Key
+      <span class="key-field code">
+        {fixed && <span>{visible(fixed)}</span>}
+        <input
+          class="code"
+          value={key.slice(fixed.length)}
+          onInput={({ currentTarget }) =>
+            change({ key: fixed + currentTarget.value, isInDoubt: false, attempt: undefined })
+          }
+          readOnly={attempt?.kind === "sent"}
+          required={fixed === ""}
+          spellcheck={false}
+        />
+      </span>
+    </label>
   );
 }
 
 function Leave({ draft }: { readonly draft: Draft }): VNode {
   const plan = (): Plan => ({
     question: `Discard your text for ${draft.key || "the new key"}?`,
-    body: <p>What you have typed is lost. The key stays as it is stored.</p>,
+    body: draft.isInDoubt ? (
+      <p>
+        A Save got no answer, and may have stored your text. This does not undo that: it only closes
+        the editor, and the key stays as it is stored.
+      </p>
+    ) : (
+      <p>What you have typed is lost. The key stays as it is stored.</p>
+    ),
     act: async () => endDraft(draft),
   });
   return draftAt(draft) ? (
@@ -180,53 +207,5 @@ function Leave({ draft }: { readonly draft: Draft }): VNode {
     <button type="button" onClick={() => endDraft(draft)}>
       Cancel
     </button>
-  );
-}
-
-/** The page can't know who or what has changed the key. */
-function whyUnsaved({ isInDoubt, seen }: Draft, stored: Version | undefined): string {
-  if (stored === undefined) {
-    return seen?.lease === undefined
-      ? "the key has been deleted"
-      : "the key has been deleted, or its lease has ended. A new one has no lease, and does not expire";
-  }
-  const cause =
-    seen === undefined ? "this key exists already" : "the key has been written since you began";
-  return isInDoubt ? `${cause}, perhaps by your own attempt that got no answer` : cause;
-}
-
-function BothVersions({
-  draft,
-  stored,
-}: {
-  readonly draft: Draft;
-  readonly stored: Version | undefined;
-}): VNode {
-  const { form, text } = draft;
-  const yours = useMemo(
-    () => (form === "hex" && !isHex(text) ? undefined : bytesOf(form, text)),
-    [form, text],
-  );
-  return (
-    <div class="conflict">
-      <p class="notice warn" role="alert">
-        Your text is not saved: {whyUnsaved(draft, stored)}.
-      </p>
-      <div class="halves">
-        <div>
-          <h3>Stored{stored && `, at revision ${number(stored.modRevision)}`}</h3>
-          {stored ? (
-            <Value label="The stored version" bytes={stored.value} />
-          ) : (
-            <Hint>The key does not exist.</Hint>
-          )}
-        </div>
-        <div>
-          <h3>Yours</h3>
-          {yours ? <Value label="Your version" bytes={yours} /> : <Hint>It is not hex yet.</Hint>}
-        </div>
-      </div>
-      {stored && yours && <Difference before={stored.value} after={yours} />}
-    </div>
   );
 }

@@ -2,18 +2,24 @@
 import type { Client, RevisionChanges } from "@caucus/client";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { Facts, Hint, Show } from "../parts/blocks.tsx";
+import { Hint, Show } from "../parts/blocks.tsx";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
 import { every, noneIf, onChange, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { exactMoment, number, size } from "../parts/words.ts";
-import { type Content, requireReplaced, type Version } from "./guarded-writes.ts";
+import { Change, planOverwrite } from "./effects.tsx";
+import { requireReplaced, type Version } from "./guarded-writes.ts";
 import { currentOf, type OfKey } from "./use-key.ts";
-import { Difference, Value } from "./value.tsx";
 
 const PAGE_VERSIONS = 8;
 const ONCE_MS = 3_600_000;
+
+export const ENDINGS: Readonly<Partial<Record<RevisionChanges["changes"][0]["type"], string>>> = {
+  delete: "Deleted",
+  expired: "Expired with its lease",
+  revoked: "Revoked with its lease",
+};
 
 interface HistoryProps extends OfKey {
   readonly newest: Version;
@@ -104,7 +110,7 @@ export function DeletedHistory(props: Omit<HistoryProps, "newest">): VNode {
         ) : (
           <>
             <Hint>
-              Deleted at revision {number(change.revision)}
+              {ENDINGS[change.changes[0]?.type ?? "delete"]} at revision {number(change.revision)}
               <MadeBy name={name} revision={change.revision} />
             </Hint>
             <History key={change.revision} newest={last} {...props} />
@@ -126,13 +132,15 @@ export function MadeBy({
   const { client } = useSession();
   const load = async (signal: AbortSignal): Promise<Partial<RevisionChanges>> =>
     (await lastOf(client.changes({ key: name }, { from: revision, until: revision, signal })).catch(
-      () => undefined,
+      noneIf("compacted"),
     )) ?? {};
-  const { timeMs, user } = useLive(load, every(ONCE_MS), [name, revision]).value ?? {};
+  const { changes, timeMs, user } = useLive(load, every(ONCE_MS), [name, revision]).value ?? {};
+  // The leader ends a lease that has expired, but nobody has asked for that.
+  const isByUser = user !== undefined && changes?.[0]?.type !== 'expired';
   return (
     <>
       {timeMs !== undefined && ` · ${exactMoment(timeMs)}`}
-      {user !== undefined && <> · by {visible(user)}</>}
+      {isByUser && <> · by {visible(user)}</>}
     </>
   );
 }
@@ -141,30 +149,6 @@ async function lastOf<Item>(items: AsyncIterable<Item>): Promise<Item | undefine
   let last: Item | undefined;
   for await (const item of items) last = item;
   return last;
-}
-
-/** Besides the value, a version has flags and a lease. */
-export function Change({
-  before,
-  version,
-}: {
-  readonly version: Content;
-  readonly before: Content | undefined;
-}): VNode {
-  const [flags = "0", oldFlags = "0"] = [version.flags, before?.flags];
-  const [lease = "none", oldLease = "none"] = [version.lease, before?.lease];
-  const told = (old: string, now: string): string | undefined =>
-    old === now ? undefined : before ? `${old} → ${now}` : now;
-  return (
-    <>
-      <Facts of={{ "Consul's flags": told(oldFlags, flags), Lease: told(oldLease, lease) }} />
-      {before ? (
-        <Difference before={before.value} after={version.value} />
-      ) : (
-        <Value label="Its value" bytes={version.value} />
-      )}
-    </>
-  );
 }
 
 interface PutBackProps extends OfKey {
@@ -176,29 +160,16 @@ function PutBack({ live, name, old, onDone }: PutBackProps): VNode {
   const { client } = useSession();
   const plan = async (): Promise<Plan> => {
     const current = await currentOf(live);
-    const canHave = async (lease: string): Promise<unknown> =>
-      lease === current?.lease ||
-      (await client.leases
-        .show(lease, { limit: 1 })
-        .catch(noneIf("not_found", "permission_denied")));
-    const lease = old.lease !== undefined && (await canHave(old.lease)) ? old.lease : undefined;
-    const content = { value: old.value, flags: old.flags, lease };
+    const { content, effects } = await planOverwrite(client, current, old);
     return {
       question: `Put version ${old.version} of ${name} back?`,
       body: (
         <>
           <p>It is written as a new version, unless the key changes meanwhile.</p>
-          {lease !== old.lease && (
-            <p class="notice warn">
-              Its lease {old.lease} has ended, or is another user's. The new version has none, and
-              does not expire.
-            </p>
+          {old.holder !== undefined && old.holder !== current?.holder && (
+            <p class="notice warn">Who held the key as a lock is not put back.</p>
           )}
-          {lease !== undefined && <p class="notice warn">It ends with its lease {lease}.</p>}
-          {old.holder !== current?.holder && (
-            <p class="notice warn">Who holds the key as a lock is not put back.</p>
-          )}
-          <Change before={current} version={content} />
+          {effects}
         </>
       ),
       async act() {
@@ -221,14 +192,12 @@ async function readVersions(
   const versions = [first];
   for (let last = first; versions.length <= PAGE_VERSIONS && last.modRevision > oldestRevision; ) {
     // Before a first version, the key's last change was a deletion.
-    const ended =
-      last.version > 1
-        ? last.modRevision
-        : await lastOf(client.changes({ key }, { until: last.modRevision - 1, signal })).then(
-            (deletion) => deletion?.revision ?? 0,
-            () => 0,
-          );
-    if (ended <= oldestRevision) break;
+    const deletion = (): Promise<RevisionChanges | undefined> =>
+      lastOf(client.changes({ key }, { until: last.modRevision - 1, signal })).catch(
+        noneIf("compacted"),
+      );
+    const ended = last.version > 1 ? last.modRevision : (await deletion())?.revision;
+    if (ended === undefined || ended <= oldestRevision) break;
     const before = await client.bytes().get(key, { revision: ended - 1, signal });
     if (before === undefined) break;
     versions.push(before);

@@ -10,8 +10,9 @@ import { visible } from "../parts/visible.tsx";
 import { number, size } from "../parts/words.ts";
 import { draftAt } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
+import { Change, LostLock } from "./effects.tsx";
 import { requireReplaced, type Version } from "./guarded-writes.ts";
-import { Change, DeletedHistory, History } from "./history.tsx";
+import { DeletedHistory, History } from "./history.tsx";
 import { currentOf, type OfKey, useKey } from "./use-key.ts";
 import { Value } from "./value.tsx";
 import { bestForm, FORMS } from "./value-forms.ts";
@@ -37,7 +38,7 @@ export function KeyView(props: KeyViewProps): VNode {
   // The editor takes the focus with it, so the link that opened it gets it back.
   const edit = useRef<HTMLAnchorElement>(null);
   useEffect(() => {
-    if (!isEditing && document.activeElement === document.body) edit.current?.focus();
+    if (!isEditing && document.activeElement?.contains(edit.current)) edit.current?.focus();
   }, [isEditing]);
   const actions = live.value && !isEditing && (
     <>
@@ -132,14 +133,7 @@ function Delete({ live, name }: OfKey): VNode {
             <code>{visible(name)}</code> is deleted, unless it has changed since revision{" "}
             {number(current.modRevision)}. You can put it back while the history is kept.
           </p>
-          {current.holder !== undefined && (
-            <p class="notice warn">A session holds it, and loses that lock.</p>
-          )}
-          {current.lease !== undefined && (
-            <p class="notice warn">
-              It has a lease. If it stands for a lock, its holder loses that.
-            </p>
-          )}
+          <LostLock of={current} />
           {current.modRevision !== shown?.modRevision && (
             <>
               <p class="notice warn">It has changed since the page showed it.</p>

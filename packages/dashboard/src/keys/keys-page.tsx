@@ -10,6 +10,7 @@ import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
 import { BinaryKey } from "./binary-key.tsx";
 import { DeletePrefix } from "./delete-prefix.tsx";
+import { DeletedKeys } from "./deleted-keys.tsx";
 import { draftAt } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
 import { isAllCurrent, isCurrentAt, type KeyRow, type KeyRows, readRows } from "./key-rows.ts";
@@ -52,6 +53,8 @@ export function KeysPage({ query }: Route): VNode {
         <KeyView key={key} name={key} prefix={prefix} view={view} />
       ) : bytes !== null ? (
         <BinaryKey key={bytes} base64={bytes} prefix={prefix} />
+      ) : view === "deleted" ? (
+        <DeletedKeys key={prefix} prefix={prefix} />
       ) : view === "new" && (mayWrite || draftAt({ user, isNew: true, name: prefix })) ? (
         <Panel key={prefix} title="New key" isWanted>
           <Editor name={prefix} close={(saved) => go("keys", { prefix, key: saved })} />
@@ -158,6 +161,7 @@ function Footer({ level, prefix }: { readonly level: KeyRows; readonly prefix: s
       {mayBeDeleted && (
         <a href={hrefOf("keys", { prefix, key: prefix })}>Look for a deleted key of this name</a>
       )}
+      <a href={hrefOf("keys", { prefix, view: "deleted" })}>List deleted keys</a>
     </footer>
   );
 }

@@ -27,8 +27,8 @@ export function Backups(): VNode {
           cluster goes on meanwhile, and survives as many failures as before.
         </p>
         <p>
-          This page collects all of it before the browser saves it. For gigabytes, use{" "}
-          <code>caucus backup FILE</code>.
+          This page collects all of it before the browser saves it, and stops if you sign out. For
+          gigabytes, use <code>caucus backup FILE</code>.
         </p>
       </>
     ),

@@ -1,8 +1,9 @@
-/** A change that says first what it will do. */
+/** A change that says first what it will do. Whatever destroys or overwrites is the button of such a dialog. */
 import { CaucusError } from "@caucus/client";
 import { type ComponentChildren, createContext, type VNode } from "preact";
 import { useCallback, useContext, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { causeOf, Failure } from "./blocks.tsx";
+import { isUnderPointer } from "./pointer.ts";
 import { visible } from "./visible.tsx";
 
 export interface Action {
@@ -43,15 +44,34 @@ interface ConfirmProps {
   readonly plan: () => Plan | Promise<Plan>;
 }
 
-type Asked = Plan & Omit<ConfirmProps, "plan">;
+type Asked = Plan & Omit<ConfirmProps, "plan"> & { readonly keepFocus: () => void };
+
+/** A change often removes its own button. The focus then goes to what is left around that. */
+function focusKeeperOf(button: HTMLElement): () => void {
+  const trail: HTMLElement[] = [];
+  for (let each = button.parentElement; each; each = each.parentElement) trail.push(each);
+  return () => {
+    if (document.activeElement !== document.body) return;
+    const nearest = trail.find(({ isConnected }) => isConnected) as HTMLElement;
+    if (nearest.tabIndex < 0) nearest.tabIndex = -1;
+    nearest.focus({ preventScroll: true });
+  };
+}
 
 const ASK = createContext<(asked: Asked) => void>(() => {});
 
 export function Confirm({ isGrave = false, label, plan }: ConfirmProps): VNode {
   const ask = useContext(ASK);
   const { isBusy, run } = useAction();
+  const button = useRef<HTMLButtonElement>(null);
+  useLayoutEffect(() => {
+    const own = button.current as HTMLButtonElement;
+    return () => {
+      if (document.activeElement === own) queueMicrotask(focusKeeperOf(own));
+    };
+  }, []);
   const open = async (): Promise<void> => {
-    const { hash } = location;
+    const [{ hash }, keepFocus] = [location, focusKeeperOf(button.current as HTMLElement)];
     let planned: Plan;
     try {
       planned = await plan();
@@ -59,11 +79,14 @@ export function Confirm({ isGrave = false, label, plan }: ConfirmProps): VNode {
       const obstacle = causeOf(CaucusError.from(thrown));
       planned = { question: `${label}: not possible now`, body: null, obstacle, act: open };
     }
-    // Over another view, the question would seem to be about that.
-    if (location.hash === hash) ask({ ...planned, isGrave, label });
+    // Over another view, the question would seem to be about that. Over another dialog, it would take
+    // a click that was meant for that.
+    if (location.hash === hash && document.querySelector("dialog[open]") === null)
+      ask({ ...planned, isGrave, keepFocus, label });
   };
   return (
     <button
+      ref={button}
       type="button"
       class={isGrave ? "grave" : undefined}
       aria-busy={isBusy}
@@ -94,12 +117,21 @@ export function Dialogs({ children }: { readonly children: ComponentChildren }):
 
 const SENT = "The request was sent, and can't be withdrawn. It is not sent again.";
 
+/** Neither a second click nor a second Enter can reach the button that acts. */
+function show(dialog: HTMLDialogElement): void {
+  dialog.showModal();
+  const deed = dialog.querySelector("[type=submit]") as HTMLElement;
+  if (isUnderPointer(deed)) deed.parentElement?.setAttribute("data-reversed", "");
+  const first = dialog.querySelector("input[required]") ?? deed.previousElementSibling;
+  (first as HTMLElement).focus({ preventScroll: true });
+}
+
 function Dialog({ asked, drop }: { readonly asked: Asked; readonly drop: () => void }): VNode {
-  const { act, body, isGrave, label, obstacle, question } = asked;
+  const { act, body, isGrave, keepFocus, label, obstacle, question } = asked;
   const dialog = useRef<HTMLDialogElement>(null);
   const [id, { error, isBusy, run }] = [useId(), useAction()];
   const [isLeft, setLeft] = useState(false);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
+  useLayoutEffect(() => show(dialog.current as HTMLDialogElement), []);
   if (isLeft) {
     return (
       <div class={`notice late ${isBusy ? "warn" : error ? "bad" : "good"}`} role="status">
@@ -117,14 +149,18 @@ function Dialog({ asked, drop }: { readonly asked: Asked; readonly drop: () => v
     <dialog
       ref={dialog}
       class="question"
-      onClose={({ currentTarget }) =>
-        isBusy && !currentTarget.returnValue ? setLeft(true) : drop()
-      }
+      onClose={({ currentTarget }) => {
+        if (isBusy && !currentTarget.returnValue) setLeft(true);
+        else drop();
+        // The browser lets go of the dialog's own button only once that is removed.
+        setTimeout(keepFocus);
+      }}
       aria-labelledby={id}
     >
       <form
         onSubmit={async (event) => {
           event.preventDefault();
+          if (isBusy) return;
           const fields = new FormData(event.currentTarget);
           if (await run(() => act(fields))) dialog.current?.close("done");
         }}
@@ -139,7 +175,8 @@ function Dialog({ asked, drop }: { readonly asked: Asked; readonly drop: () => v
           <button
             type="submit"
             class={isGrave ? "primary grave" : "primary"}
-            disabled={isBusy || obstacle !== undefined}
+            disabled={obstacle !== undefined}
+            aria-disabled={isBusy}
           >
             {isBusy ? "Working…" : label}
           </button>

@@ -2,14 +2,15 @@
 import { type Client, createClient, type Identity } from "@caucus/client";
 import { type Context, createContext } from "preact";
 import { useContext } from "preact/hooks";
+import { pageTransport } from "./transport.ts";
 
 export type Right = NonNullable<Identity["rights"]>[number];
 
-/**
- * The client pauses for this long before it tries again, so a call whose timeout is no longer is sent only
- * once. Views repeat their reads themselves, and only the user repeats a change.
- */
+/** For a call on which the node may have to work for longer. The others have the client's 5 s. */
 export const PATIENTLY = { timeoutMs: 10_000 } as const;
+
+/** The longest timeout that a node takes. */
+export const TIMEOUT_MS_MAX = 60_000;
 
 /** Whether the cluster has a secret. */
 export const NEEDS_TOKEN: boolean =
@@ -35,12 +36,15 @@ export function useSession(): Session {
   return useContext(SESSION) as Session;
 }
 
-export function connect(token?: string): Client {
+/** `ended` is aborted when its user is signed out. */
+export function connect(token?: string, ended: AbortSignal = new AbortController().signal): Client {
   return createClient({
     endpoints: [location.origin],
     token,
-    retryPauseMs: PATIENTLY.timeoutMs,
-    timeoutMs: 3_000,
+    // No timeout outlasts this pause, so each call is sent once. Views repeat their reads themselves, and
+    // only the user repeats a change.
+    retryPauseMs: TIMEOUT_MS_MAX,
+    transport: pageTransport(ended),
   });
 }
 

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
-import { type Layout, markedText, markOf, splitAtUnseen } from "./marks.ts";
+import { type Layout, markOf, splitAtUnseen } from "./marks.ts";
 
-/** A browser takes seconds to lay out many more elements, so a text with more gets its marks as text. */
+/** A browser takes seconds to lay out many more elements, so the rest of such a text has no marks. */
 const ELEMENTS_MAX = 5_000;
 
 /**
@@ -11,8 +11,8 @@ const ELEMENTS_MAX = 5_000;
 export function visible(text: string, layout: Layout = "line"): ComponentChildren {
   const pieces = splitAtUnseen(text, layout);
   if (pieces.length === 1) return text;
-  if (pieces.length > 2 * ELEMENTS_MAX) return markedText(text, layout);
-  return pieces.map((piece, at) =>
+  const rest = pieces.slice(2 * ELEMENTS_MAX + 1);
+  const marked = pieces.slice(0, 2 * ELEMENTS_MAX + 1).map((piece, at) =>
     at % 2 === 0 ? (
       piece
     ) : (
@@ -21,4 +21,6 @@ export function visible(text: string, layout: Layout = "line"): ComponentChildre
       </span>
     ),
   );
+  if (rest.length === 0) return marked;
+  return [marked, <span class="mark" data-mark="no marks from here on" />, rest.join("")];
 }

@@ -2,7 +2,7 @@
 
 import type { Client, Identity } from "@caucus/client";
 import type { VNode } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { ClusterPage } from "../cluster/cluster-page.tsx";
 import { FindPage } from "../find/find-page.tsx";
 import { draftsOf, forgetDraft } from "../keys/drafts.ts";
@@ -72,12 +72,15 @@ export function App(): VNode {
   );
   const [identity, setIdentity] = useState<Partial<Identity>>({});
   const [whyEnded, setWhyEnded] = useState<string>();
+  const signedIn = useRef<AbortController>(null);
   const end = (why: string): void => {
+    signedIn.current?.abort();
     setClient(undefined);
     setWhyEnded(why);
   };
   const open = async (token: string): Promise<void> => {
-    const opened = connect(token);
+    signedIn.current = new AbortController();
+    const opened = connect(token, signedIn.current.signal);
     setIdentity(await opened.auth.whoami(PATIENTLY));
     setClient(opened);
   };

@@ -3,7 +3,8 @@ import { CaucusError, type KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
 import { hrefAt } from "../parts/route.ts";
 import { PATIENTLY, useSession } from "../parts/session.ts";
-import { every, useLive, WITHOUT_QUORUM } from "../parts/use-live.ts";
+import { isHeardSince } from "../parts/transport.ts";
+import { every, useLive } from "../parts/use-live.ts";
 import { moment } from "../parts/words.ts";
 
 const PING_EVERY_MS = 1_000;
@@ -19,17 +20,25 @@ export interface OwnNode {
   readonly others: readonly KnownMember[];
 }
 
+/** A node that has never had a leader has no copy of the registry, and says when to ask again. */
+function saysCutOff({ code, reason, retryAfterSeconds }: CaucusError): boolean {
+  if (code === "no_leader" || reason === "no_member") return true;
+  return code === "unavailable" && retryAfterSeconds !== undefined;
+}
+
 export function useOwnNode(): OwnNode {
   const { client, has } = useSession();
   const ping = useLive(
     async (_signal, before: { isHeard: boolean; atMs: number | undefined } | undefined) => {
+      const sentMs = performance.now();
       // The client would try again, and the user must know at once.
       const isHeard = await fetch("/livez", {
         cache: "no-store",
         signal: AbortSignal.timeout(PING_MS_MAX),
       }).then(
         async (answer) => (await answer.text()) !== "" && answer.ok,
-        () => false,
+        // On a slow line, the ping may stand behind a large answer.
+        () => isHeardSince(sentMs + PING_MS_MAX / 2),
       );
       return { isHeard, atMs: isHeard ? Date.now() : before?.atMs };
     },
@@ -45,8 +54,7 @@ export function useOwnNode(): OwnNode {
     (signal) =>
       client.services.ownNode({ ...PATIENTLY, signal }).then(
         ({ cutOff }) => cutOff,
-        // A node that has never had a leader has no copy of the registry either.
-        (thrown: unknown) => WITHOUT_QUORUM.includes(CaucusError.from(thrown).code),
+        (thrown: unknown) => saysCutOff(CaucusError.from(thrown)) || Promise.reject(thrown),
       ),
     every(CONTACT_EVERY_MS),
     [],
