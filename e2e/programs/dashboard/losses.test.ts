@@ -268,7 +268,7 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
   it("copies a text as it is, also with very many marks", copiesUnchanged);
   it("says before Discard that a Save may have taken effect", doubtsBeforeDiscard);
 
-  describe("when it has to wait", { concurrency: true }, () => {
+  describe("when it has to wait", { concurrency: 3 }, () => {
     it("opens a value that comes slowly", opensSlowly);
     it("saves a value that goes slowly", savesSlowly);
     it("gives up on a node that sends nothing", noticesSilence);
