@@ -153,6 +153,16 @@ async function findsShortId() {
   await ui.shows(new RegExp(`Session ${id}.*Remaining`, "s"));
 }
 
+async function showsFailedLookup() {
+  const id = await session("");
+  await using ui = await visit(browser, `${origin()}/ui/#/leases`);
+  ui.expectFailedRequests();
+  await ui.page.route(/api\/leases\/\d/, (route) => route.abort());
+  await ui.enter("Id of a lease or a session", id.slice(0, 8));
+  await ui.shows(/broke/, "form.search + .notice.bad");
+  assert.doesNotMatch(ui.page.url(), /lease=/);
+}
+
 async function findsLockOfKey() {
   const { hex } = await claim("leader");
   await using ui = await open(`find?text=leader/${hex}`);
@@ -184,6 +194,7 @@ describe("locks in the dashboard", NEEDS_CHROMIUM, () => {
   it("dates a holder from when it got the lock, and a waiter from when it asked", datesClaims);
   it("says who a session is, and where caucus lock runs", namesHolders);
   it("finds a session by the short id that the table shows", findsShortId);
+  it("opens no other lease when the lookup of an id fails", showsFailedLookup);
   it("finds a lock by the key that etcdctl prints", findsLockOfKey);
   it("lists the lock with exactly the wanted name first", putsExactFirst);
 });

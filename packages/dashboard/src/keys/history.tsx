@@ -122,7 +122,7 @@ export function DeletedHistory(props: Omit<HistoryProps, "newest">): VNode {
 }
 
 /** The time and the user of a change. Shows nothing if they are compacted. */
-export function MadeBy({
+function MadeBy({
   name,
   revision,
 }: {

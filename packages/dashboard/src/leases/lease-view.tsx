@@ -5,7 +5,7 @@ import { Facts, Gauge, Hint, Name, Panel, Show } from "../parts/blocks.tsx";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { hrefOf, placeOf } from "../parts/route.ts";
-import { useSession } from "../parts/session.ts";
+import { TIMEOUT_MS_MAX, useSession } from "../parts/session.ts";
 import { every, noneIf, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, duration, number } from "../parts/words.ts";
@@ -219,7 +219,7 @@ export function EndLease({ id, label, onDone }: EndLeaseProps): VNode {
           <Some names={locks} shown={LOCKS_NAMED} count={session ? keyCount : locks.length} />
         </>
       ),
-      act: () => client.leases.revoke(id).then(onDone),
+      act: () => client.leases.revoke(id, { timeoutMs: TIMEOUT_MS_MAX }).then(onDone),
     };
   };
   return <Confirm label={label} isGrave plan={plan} />;

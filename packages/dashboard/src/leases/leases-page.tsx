@@ -1,6 +1,7 @@
 /** The locks with their holders, and the leases with the time that they have left. */
 import type { VNode } from "preact";
-import { Hint, Lacks, Panel, Search, Show, Table } from "../parts/blocks.tsx";
+import { Failure, Hint, Lacks, Panel, Search, Show, Table } from "../parts/blocks.tsx";
+import { useAction } from "../parts/confirm.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, noneIf, useLive } from "../parts/use-live.ts";
@@ -19,10 +20,11 @@ export function LeasesPage({ query }: Route): VNode {
   const { client, has } = useSession();
   const place: Place = Object.fromEntries(query);
   const { find = "", lease = "", lock = "" } = place;
+  const { error, run } = useAction();
   const openLease = async (text: string): Promise<void> => {
     const { hash } = location;
     const isUnclear = readingsOf(text).length > 1 || isShortId(text);
-    const found = isUnclear ? await findLease(client, text).catch(() => undefined) : undefined;
+    const found = isUnclear ? await findLease(client, text) : undefined;
     if (location.hash === hash) go("leases", { ...place, lease: found ?? text });
   };
   return (
@@ -40,7 +42,12 @@ export function LeasesPage({ query }: Route): VNode {
       </div>
       <div class="stack">
         <Panel title="Leases and sessions">
-          <Search label="Id of a lease or a session" value={lease} onSearch={openLease} />
+          <Search
+            label="Id of a lease or a session"
+            value={lease}
+            onSearch={(text) => void run(() => openLease(text))}
+          />
+          {error && <Failure error={error} />}
           {lease !== "" && readingsOf(lease).length === 0 && (
             <p class="notice warn">
               The id of a lease is a number, decimal or hexadecimal, and that of a session is a
