@@ -39,7 +39,7 @@ EXPOSE 10000/tcp 10000/udp 2379/tcp
 # Not /readyz: some engines kill an unhealthy container, which doesn't help a node that waits for others.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
   CMD ["caucus-probe", "/livez"]
-# The node is process 1. It handles SIGTERM itself. Only a --backup-command can leave orphans, which need
-# an init process: see docs/reference/hosting.md.
+# The node is process 1. It handles SIGTERM itself. Only a --backup-command and script checks can leave
+# orphans, which need an init process: see docs/reference/hosting.md.
 ENTRYPOINT ["caucus"]
 CMD ["node"]

@@ -168,7 +168,7 @@ const PROCESS_SCHEMA = {
     min: 1,
     max: 10_000_000,
     unit: "MB",
-    defaultText: "the limit of the container, if there is one",
+    defaultText: "the limit of its container or cgroup, if there is one",
     doc: `The memory within which the node stays, on Linux. Its budgets, caches and threads scale with it, and near it, large requests wait. It must be at least ${MEMORY_MB_MIN.member} for a member, and ${MEMORY_MB_MIN.agent} for an agent. All budgets reach their full size at ${FULL_MEMORY_MB}, and half of any excess enlarges RocksDB's cache.`,
   },
   logFile: {

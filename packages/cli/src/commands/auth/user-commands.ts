@@ -25,7 +25,7 @@ const STAYS_DISABLED = ", and stays disabled until caucus auth user set USER --e
 
 const SET = defineChange({
   name: "auth user set",
-  summary: "grants a user more roles, or disables or enables the user",
+  summary: "sets a user's roles, or disables or enables the user",
   about: [
     "Changes only what you name, and creates the user if there is none. --roles replaces the roles that were set earlier. This is the only way to give roles to a client certificate.",
     "If you disable a token:NAME or user:NAME that does not exist, the name is disabled, but the command exits with 8.",
