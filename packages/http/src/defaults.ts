@@ -49,7 +49,7 @@ export const HTTP_OPTIONS: NumberOptions<HttpLimits, keyof HttpLimits> = {
     doc: "The maximum number of open HTTP connections, not counting those between nodes. The default is lower if --memory-mb is below 2048, or 640 for an agent, and the limit on open files can lower it too. A further client replaces the connection that has been idle for longest, or gets 503 if none is idle.",
   },
   sniffTimeoutMs: timeout(
-    5_000,
+    10_000,
     "How long to wait for the first bytes of a connection, which tell HTTP from gRPC.",
   ),
   headersTimeoutMs: timeout(10_000, "How long to wait for all headers of a request."),

@@ -15,7 +15,7 @@ import { PEER_SERVER_NAME, type TlsContexts } from "./tls-contexts.ts";
 import { identify, NOBODY, type TlsIdentity } from "./tls-identity.ts";
 
 /** Time limit for a whole handshake, however steadily its bytes trickle in, in ms. */
-export const HANDSHAKE_MS = 5_000;
+export const HANDSHAKE_MS = 10_000;
 
 /** A further handshake replaces the oldest, so those that never finish keep nobody out. */
 export const HANDSHAKES_MAX = 1_024;
@@ -45,7 +45,7 @@ export function beginsTls(bytes: Uint8Array): boolean {
 export interface HandshakeOptions {
   /** What a client gets that offers both `h2` and `http/1.1`. Default false. */
   readonly prefersHttp2?: boolean;
-  /** Default 5,000. */
+  /** Default 10,000. */
   readonly timeoutMs?: number;
   /** H265: it waits while memory is short, until others are `admitted`. Default false. */
   readonly isOfClient?: boolean;

@@ -17,13 +17,16 @@ export function sniff(
   const cut = (): void => {
     socket.destroy();
   };
-  const timer = setTimeout(cut, timeoutMs);
+  let isKnown = false;
+  // After a pause of this process, timers run before the bytes that have come meanwhile are read.
+  const timer = setTimeout(() => setImmediate(() => isKnown || cut()), timeoutMs);
 
   const onData = (chunk: Buffer): void => {
     seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk]);
     const compared = Math.min(seen.length, PREFACE.length);
     const matches = seen.subarray(0, compared).equals(PREFACE.subarray(0, compared));
     if (matches && compared < PREFACE.length) return;
+    isKnown = true;
     clearTimeout(timer);
     socket.off("data", onData);
     socket.pause();
