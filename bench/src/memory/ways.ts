@@ -16,7 +16,7 @@ export class Refusal extends Error {}
 /** gRPC's `DEADLINE_EXCEEDED`, `RESOURCE_EXHAUSTED` and `UNAVAILABLE`, and their like in HTTP. */
 const REFUSALS = [4, 8, 14, 429, 503, 504];
 /** Consul's API has only 500 for most errors. */
-const OVERLOADED = /overloaded|too many|within its timeout|at most/;
+const OVERLOADED = /overloaded|too many|within its timeout|at most|cluster does not answer/;
 
 /** With a context for each connection, a crowd would block this process for longer than a handshake may take. */
 const TLS_CONTEXT: SecureContext = createSecureContext();
