@@ -15,6 +15,7 @@ import { CertificateDrain } from "./certificate-drain.ts";
 import type { Connections } from "./connections.ts";
 import type { ProbeLane } from "./probe-lane.ts";
 import { sniff } from "./sniff.ts";
+import { encryptInPieces } from "./tls-writes.ts";
 
 /**
  * How many connections the system queues until Node.js accepts them, which it does at one per turn of
@@ -127,7 +128,10 @@ export class Listener {
   }
 
   #serve(newcomer: Newcomer): void {
-    if (newcomer.socket instanceof TLSSocket) this.#drainInTime(newcomer);
+    if (newcomer.socket instanceof TLSSocket) {
+      encryptInPieces(newcomer.socket);
+      this.#drainInTime(newcomer);
+    }
     this.#protocols.serve(newcomer);
   }
 
