@@ -3,6 +3,7 @@ import type { Client, ListEntry } from "@caucus/client";
 import type { VNode } from "preact";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
+import { Some } from "../parts/some.tsx";
 import { visible } from "../parts/visible.tsx";
 import { counted, number } from "../parts/words.ts";
 import { type Census, countKeys, deleteCounted } from "./guarded-writes.ts";
@@ -37,12 +38,7 @@ function Warning({
   return (
     <div class="notice warn">
       {says(counted(keys.length, "key"))}
-      <ul class="code">
-        {keys.slice(0, NAMED_KEYS).map(({ key }) => (
-          <li key={key}>{visible(key)}</li>
-        ))}
-        {keys.length > NAMED_KEYS && <li>and {number(keys.length - NAMED_KEYS)} more</li>}
-      </ul>
+      <Some names={keys.map(({ key }) => key)} shown={NAMED_KEYS} count={keys.length} />
     </div>
   );
 }

@@ -1,4 +1,5 @@
 /** The keys with a prefix that are gone, as far as the history has their deletion. */
+import { shellWord } from "@caucus/base";
 import type { Client } from "@caucus/client";
 import type { VNode } from "preact";
 import { Hint, Name, Panel, Show } from "../parts/blocks.tsx";
@@ -66,8 +67,8 @@ function RevertCommand({
   readonly prefix: string;
   readonly revision: number;
 }): VNode {
-  const quoted = `'${prefix.replaceAll("'", "'\\''")}'`;
-  return <code>{visible(`caucus kv revert --only-missing --to ${revision} -- ${quoted}`)}</code>;
+  const command = `caucus kv revert --only-missing --to ${revision} -- ${shellWord(prefix)}`;
+  return <code>{visible(command)}</code>;
 }
 
 export function DeletedKeys({ prefix }: { readonly prefix: string }): VNode {

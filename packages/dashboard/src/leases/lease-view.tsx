@@ -6,6 +6,7 @@ import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { hrefOf, placeOf } from "../parts/route.ts";
 import { TIMEOUT_MS_MAX, useSession } from "../parts/session.ts";
+import { Some } from "../parts/some.tsx";
 import { every, noneIf, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, duration, number } from "../parts/words.ts";
@@ -170,24 +171,6 @@ function locksOf({ consulSession, id, keyEncoding, keys }: Lease): readonly stri
     .flatMap((key) =>
       key.endsWith(ending) ? key.slice(0, -ending.length) : consulSession ? key : [],
     );
-}
-
-interface SomeProps {
-  readonly names: readonly string[];
-  readonly shown: number;
-  readonly count: number;
-}
-
-function Some({ count, names, shown }: SomeProps): VNode | null {
-  if (count === 0) return null;
-  return (
-    <ul class="code">
-      {names.slice(0, shown).map((name) => (
-        <li key={name}>{visible(name)}</li>
-      ))}
-      {count > shown && <li>and {number(count - shown)} more</li>}
-    </ul>
-  );
 }
 
 /** This is also how a lock is ended: many holders would not notice that only their key is gone. */
