@@ -89,6 +89,7 @@ export {
 } from "./options.ts";
 export { partitionPoint } from "./partition-point.ts";
 export { peek } from "./peek.ts";
+export { peerTimeout } from "./peer-timeout.ts";
 export { isHost, placeIn, whyUnserved } from "./places.ts";
 export { holdsSecret, printable, terminalText, withoutSecrets } from "./printable.ts";
 export { processScheduler } from "./process-scheduler.ts";

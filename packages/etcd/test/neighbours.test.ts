@@ -188,10 +188,12 @@ test("a connection has as long for its first bytes as a request has", async (t) 
   await using member = await startMember();
   const timers = t.mock.method(globalThis, "setTimeout");
   const socket = connect(member.port, "127.0.0.1");
-  await eventually("it has 30 s", () =>
-    timers.mock.calls.some(({ arguments: [cut, ms] }) => cut?.name === "cut" && ms === 30_000),
+  const timer = await eventually(
+    "it has 30 s",
+    () => timers.mock.calls.find(({ arguments: [, ms] }) => ms === 30_000) ?? false,
   );
-  socket.destroy();
+  timer.arguments[0]?.();
+  await once(socket, "close");
 });
 
 test("without a secret, the lists of users and roles are empty", async () => {

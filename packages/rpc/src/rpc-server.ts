@@ -9,6 +9,7 @@ import {
   type Logger,
   listenError,
   parseAddress,
+  peerTimeout,
   silentLogger,
 } from "@caucus/base";
 import type { MemberKey } from "@caucus/raft";
@@ -161,9 +162,9 @@ class NodeServer implements RpcServer {
 
   /** The first byte tells whether a connection begins TLS. */
   #secure(socket: Duplex, security: NodeSecurity): void {
-    const timer = closeAfter(HANDSHAKE_MS, socket);
+    const cancel = closeAfter(HANDSHAKE_MS, socket);
     socket.resume().once("data", (bytes: Buffer) => {
-      clearTimeout(timer);
+      cancel();
       socket.pause().unshift(bytes);
       if (beginsTls(bytes)) {
         security.accept(socket, (secured) => {
@@ -198,10 +199,10 @@ class NodeServer implements RpcServer {
   }
 }
 
-function closeAfter(limitMs: number, socket: Duplex): NodeJS.Timeout {
-  const timer = setTimeout(() => socket.destroy(), limitMs);
-  socket.once("close", () => clearTimeout(timer));
-  return timer;
+function closeAfter(limitMs: number, socket: Duplex): () => void {
+  const cancel = peerTimeout(limitMs, () => socket.destroy());
+  socket.once("close", cancel);
+  return cancel;
 }
 
 /** Resolves when `work` has resolved, or after `limitMs`. */

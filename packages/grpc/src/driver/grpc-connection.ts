@@ -1,7 +1,7 @@
 /** Puts a session on a socket: reads in turns, writes once for each turn, pings, and closes. */
 
 import type { Duplex } from "node:stream";
-import { processScheduler } from "@caucus/base";
+import { peerTimeout, processScheduler } from "@caucus/base";
 import { KeepAlive, type KeepAliveOptions } from "../core/keep-alive.ts";
 import { Session, type SessionOptions } from "../core/session.ts";
 import type { CallStream } from "../core/stream.ts";
@@ -43,7 +43,7 @@ export class GrpcConnection {
   /** Whether the socket has taken the last write at once. TLS never does. */
   #isPrompt = false;
   #isEnding = false;
-  #lookTimer: NodeJS.Timeout | undefined;
+  #cancelLook: (() => void) | undefined;
   /** Destroys the socket after a stalled write, or after the last frame. */
   #endTimer: NodeJS.Timeout | undefined;
 
@@ -212,9 +212,7 @@ export class GrpcConnection {
     if (this.#keepAlive === undefined || this.#socket.destroyed) return;
     const nowMs = performance.now();
     const delayMs = Math.ceil(this.#keepAlive.nextLookMs(nowMs) - nowMs);
-    // After a pause of this process, signs of life may be waiting in the socket.
-    const look = (): void => void setImmediate(() => this.#look());
-    this.#lookTimer = setTimeout(look, Math.max(1, delayMs)).unref();
+    this.#cancelLook = peerTimeout(Math.max(1, delayMs), () => this.#look());
   }
 
   #look(): void {
@@ -228,7 +226,7 @@ export class GrpcConnection {
 
   #close(): void {
     const session = this.#session;
-    clearTimeout(this.#lookTimer);
+    this.#cancelLook?.();
     clearTimeout(this.#endTimer);
     this.#unread = undefined;
     this.#pacer.spent({ calls: 0, items: 64 + 8 * session.streamCount, bytes: 0 });

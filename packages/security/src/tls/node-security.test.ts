@@ -161,7 +161,7 @@ test("old versions and weak ciphers fail, and no session is resumed or renegotia
   assert.match(String(outcome), /no renegotiation/);
 });
 
-test("handshakes that never finish keep nobody out, and are cut after five seconds", async (t) => {
+test("handshakes that never finish keep nobody out, and are cut at their time limit", async (t) => {
   const { call, port, security, server } = await serve(t);
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const closed: Promise<unknown>[] = [];

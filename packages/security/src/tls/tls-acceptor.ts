@@ -5,7 +5,7 @@
 
 import type { Duplex } from "node:stream";
 import { createServer, type Server, type TLSSocket } from "node:tls";
-import { ConnectionRoom } from "@caucus/base";
+import { ConnectionRoom, peerTimeout } from "@caucus/base";
 import { CLUSTER_SERVER_NAME } from "../certificates/authority.ts";
 import { pemBlocks } from "../certificates/own-certificates.ts";
 import { ClientRules } from "./client-rules.ts";
@@ -100,10 +100,10 @@ export class TlsAcceptor {
     options: HandshakeOptions = {},
   ): void {
     const { allowHalfOpen } = socket;
-    let timer: NodeJS.Timeout | undefined;
+    let cancel: (() => void) | undefined;
     const end = (outcome: TLSSocket | HandshakeFailure): void => {
       if (!this.#handshakes.delete(socket)) return;
-      clearTimeout(timer);
+      cancel?.();
       this.#room.leave(socket);
       this.#queue.leave(socket);
       if (typeof outcome === "string") {
@@ -121,7 +121,7 @@ export class TlsAcceptor {
     // Until its first turn, it waits for this node. So it replaces no other one, and its time does not run.
     this.#queue.enter(socket, options.isOfClient === true, () => {
       options.begins?.();
-      timer = setTimeout(() => end("timeout"), options.timeoutMs ?? HANDSHAKE_MS);
+      cancel = peerTimeout(options.timeoutMs ?? HANDSHAKE_MS, () => end("timeout"));
       this.#room.enter(socket);
       this.#serverFor(options).emit("connection", socket);
     });

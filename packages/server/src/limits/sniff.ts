@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { peerTimeout } from "@caucus/base";
 
 /** An HTTP/2 connection begins with `PRI * HTTP/2.0`, and no HTTP/1 method is `PRI`. */
 const PREFACE = Buffer.from("PRI");
@@ -17,17 +18,14 @@ export function sniff(
   const cut = (): void => {
     socket.destroy();
   };
-  let isKnown = false;
-  // After a pause of this process, timers run before the bytes that have come meanwhile are read.
-  const timer = setTimeout(() => setImmediate(() => isKnown || cut()), timeoutMs);
+  const cancel = peerTimeout(timeoutMs, cut);
 
   const onData = (chunk: Buffer): void => {
     seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk]);
     const compared = Math.min(seen.length, PREFACE.length);
     const matches = seen.subarray(0, compared).equals(PREFACE.subarray(0, compared));
     if (matches && compared < PREFACE.length) return;
-    isKnown = true;
-    clearTimeout(timer);
+    cancel();
     socket.off("data", onData);
     socket.pause();
     socket.unshift(seen);
@@ -38,7 +36,7 @@ export function sniff(
     return !socket.destroyed;
   };
   const forget = (): void => {
-    clearTimeout(timer);
+    cancel();
     socket.off("data", onData).off("end", cut).off("error", cut).off("close", forget);
   };
   socket.on("data", onData).on("end", cut).on("error", cut).on("close", forget);
