@@ -116,6 +116,7 @@ const BAD: readonly (readonly [readonly string[], RegExp])[] = [
   [["--storage", "sqlite"], /^--storage must be one of auto, rocksdb, lmdb, memory, not "sqlite"/],
   [["--listen", "10001"], /^--listen must be host:port, like.*, not "10001"/],
   [["--listen", "10.0.0.0/33:1"], /prefix has at most 32 bits/],
+  [["--listen", "10.0.0.0/8:0"], /port from 1 to 65535.*:0"$/],
   [["--gossip-addr", "a:1,b:1"], /takes only one address$/],
   [["--listen", "127.0.0.1:0"], /port from 1 to 65535/],
   [["--listen", "127.0.0.1:65536"], /port from 1 to 65535/],

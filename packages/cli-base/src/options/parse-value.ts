@@ -159,6 +159,6 @@ function badValue(name: string, spec: OptionSpec, text: string): ParsedValue {
 
 function addressHint(text: string): string {
   if (text.includes(",")) return "; this option takes only one address";
-  const isNetwork = /\/\d+\]?:/.test(text);
-  return isNetwork ? "; a network's prefix has at most 32 bits, or 128 in IPv6" : "";
+  const isPrefixWrong = parseAddress(text.replace(/\/\d+/, "")) !== undefined;
+  return isPrefixWrong ? "; a network's prefix has at most 32 bits, or 128 in IPv6" : "";
 }
