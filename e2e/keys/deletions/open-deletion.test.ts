@@ -1,5 +1,6 @@
 /** What the clients of all three APIs see of a deletion that is held open on real members. */
 import assert from "node:assert/strict";
+import { Agent } from "node:https";
 import { test } from "node:test";
 import { eventually, sampled } from "@caucus/base/testing";
 import { type Endpoint, metric, type NodeProcess, runCommand } from "@caucus/cli/testing";
@@ -174,8 +175,9 @@ async function holdsUpOnlyItsRange(scene: Scene): Promise<void> {
 }
 
 async function outlastsCallerAndLeader(scene: Scene): Promise<void> {
-  const { at, cluster, follower, hold, release, step } = scene;
-  const api = at(follower);
+  const { cluster, follower, hold, release, step } = scene;
+  // N102: without a leader, a token reads only for ten seconds, but root's certificate goes on.
+  const api = new ConsulApi(follower, {}, follower.tls && new Agent(follower.tls));
   const filled = await fill(follower, "lost/", KEYS);
   hold();
   const leaving = new AbortController();
