@@ -158,7 +158,7 @@ test(`H29, H31, H104, E7: every client that reads is answered, and the budgets h
   for (let at = 0; at < LIST_KEYS; at++)
     await clients.http(`PUT /api/kv/big/${at}`, 0, false, "x".repeat(MB));
   await clients.http("PUT /api/kv/medium", 0, false, "x".repeat(100_000));
-  const { id } = Object((await ask(node, "/api/leases", { json: { ttl_ms: 10_000 } })).body);
+  const { id } = Object((await ask(node, "/api/leases", { json: { ttl_ms: 600_000 } })).body);
   const gauges = () =>
     Promise.all(
       ["answer_bytes", "body_bytes", "memory_waiting"].map((name) =>
@@ -179,7 +179,13 @@ test(`H29, H31, H104, E7: every client that reads is answered, and the budgets h
     for (; !isOver; await pause(250)) await act();
   };
   await Promise.all([
-    repeat(() => clients.http(`POST /api/leases/${id}/keep-alive`, 1)),
+    repeat(async () => {
+      // Turns stand for time, because the bursts can block this process for seconds.
+      let turns = 0;
+      using _counting = setInterval(() => turns++, 20);
+      await clients.http(`POST /api/leases/${id}/keep-alive`, 1);
+      assert.ok(turns < 500, `a renewal has waited for ${turns} turns of 20 ms`);
+    }),
     repeat(async () => {
       peaks = (await gauges()).map((value, at) => Math.max(value, peaks[at] ?? 0));
     }),
