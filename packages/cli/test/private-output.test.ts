@@ -14,7 +14,7 @@ const CAUCUS = `"${process.execPath}" "${CAUCUS_BIN}"`;
 const TRACE = "strace -f --seccomp-bpf -qq -y -e trace=fsync,fdatasync -A -o syncs";
 
 async function shell(cwd: string, script: string, variables = {}): Promise<string> {
-  const env = { PATH: process.env["PATH"], HOME: cwd, ...variables };
+  const env = { PATH: process.env["PATH"], HOME: cwd, CAUCUS_TIMEOUT_MS: "60000", ...variables };
   const { stdout } = await promisify(execFile)("sh", ["-ec", `umask 022\n${script}`], { cwd, env });
   return stdout;
 }
