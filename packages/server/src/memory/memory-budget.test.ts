@@ -113,7 +113,7 @@ test("H29: clients take turns, and so do the connections of one, and nobody over
 
 test("H29, F9: a connection is idle if it takes only single bytes, but not while it waits for the node", () => {
   const { room, time } = harness(5_000);
-  const _handle = { bytesWritten: 0, writeQueueSize: 0 };
+  const _handle = { bytesWritten: 1, writeQueueSize: 1 };
   const holder = new Reservation(room, Object.assign(connectionOf("a"), { _handle }));
   const isClosedAfter = (bytes: number) => {
     _handle.bytesWritten += bytes;
@@ -128,7 +128,7 @@ test("H29, F9: a connection is idle if it takes only single bytes, but not while
 
 test("H29: a client has time to read each step that the system accepts, but no more than 45 s", () => {
   const { room, time } = harness(5_000);
-  const _handle = { bytesWritten: 0, writeQueueSize: 0 };
+  const _handle = { bytesWritten: 1, writeQueueSize: 1 };
   const socket = Object.assign(connectionOf("a"), { _handle });
   new Reservation(room, socket).send(60);
   time.nowMs += 5_000;
@@ -146,9 +146,9 @@ test("H29: a client has time to read each step that the system accepts, but no m
 test("H29: a client that stopped reading long ago makes nobody wait", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { room, time } = harness(5_000);
-  const _handle = { bytesWritten: 0, writeQueueSize: 0 };
+  const _handle = { bytesWritten: 1, writeQueueSize: 1 };
   new Reservation(room, Object.assign(connectionOf("a"), { _handle })).send(60);
-  _handle.bytesWritten = 4_000_000;
+  _handle.bytesWritten += 4_000_000;
   for (; time.nowMs < 51_000; time.nowMs += 500) t.mock.timers.tick(500);
   assert.ok(new Reservation(room, connectionOf("b")).tryHold(60));
 });

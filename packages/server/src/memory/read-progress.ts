@@ -16,7 +16,7 @@ export interface Channel {
   readonly remoteAddress?: string | undefined;
   /** How much of its output the client has taken. A socket is asked in another way. */
   readonly flushedBytes?: number;
-  /** How much of its output waits for the client. */
+  /** How much of its output waits for the client. Likewise. */
   readonly writableLength?: number;
   destroy(): unknown;
   once(event: "close", listener: () => void): unknown;
@@ -51,7 +51,7 @@ export class ReadProgress {
   /** Like `look`. A client that has taken everything keeps up too, however long this node takes for the next part. */
   keepsUp(nowMs: number): boolean {
     const channel = this.#channel;
-    const hasAll = channel.writableLength === 0 && queues.get(channel)?.hasUnsent !== true;
+    const hasAll = unsentBytes(channel) === 0 && queues.get(channel)?.hasUnsent !== true;
     return this.look(nowMs) || hasAll;
   }
 
@@ -67,7 +67,16 @@ interface Layered {
   readonly _handle?: { readonly bytesWritten: number; readonly writeQueueSize: number } | null;
 }
 
+function handleOf(socket: Channel): Layered["_handle"] {
+  return ((socket as Layered)._parent ?? (socket as Layered))._handle;
+}
+
+/** A socket's `writableLength` also has writes that are corked, or that TLS reports only in the next turn. */
+function unsentBytes(socket: Channel): number | undefined {
+  return handleOf(socket)?.writeQueueSize ?? socket.writableLength;
+}
+
 function flushedBytes(socket: Channel): number {
-  const handle = ((socket as Layered)._parent ?? (socket as Layered))._handle;
+  const handle = handleOf(socket);
   return handle ? handle.bytesWritten - handle.writeQueueSize : (socket.flushedBytes ?? 0);
 }
