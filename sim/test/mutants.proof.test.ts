@@ -5,9 +5,10 @@ import { scaled } from "@caucus/base/testing";
 import { runMutants } from "../src/run/run-mutants.ts";
 import { sampledKinds } from "./sampled-mutants.ts";
 
-test("no mutant survives", async () => {
+const searchMs = scaled(50) * 60_000;
+
+test("no mutant survives", { timeout: searchMs + 900_000 }, async () => {
   const jobs = availableParallelism();
-  const searchMs = scaled(50) * 60_000;
   const kinds = sampledKinds();
   assert.ok(await runMutants({ kinds, jobs, steps: 10_000, only: undefined, searchMs }));
 });

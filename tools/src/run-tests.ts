@@ -16,6 +16,8 @@ import { workspacesOf } from "./workspaces.ts";
 /** Far more than any healthy group needs, so only those that hang exceed it. */
 const FILE_TIMEOUT_MS = 1_500_000;
 const LONG_FILE_TIMEOUT_MS = 7_200_000;
+/** A test that needs longer names its own `timeout`. */
+const TEST_TIMEOUT_MS = 900_000;
 /**
  * One file more than there are cores, because tests of real clusters often wait. With more files at
  * once, those that depend on real time become unreliable.
@@ -103,26 +105,26 @@ async function runPart(part: TestPart, run: Run): Promise<boolean> {
   // Only long tests ask a registry, and reading these would double what a process costs to start.
   if (!isLong) delete process.env["NODE_EXTRA_CA_CERTS"];
   process.env["TEST_SCALE"] = String(scale);
-  const timeoutMs = isLong ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
-  const execArgv = [preload(`file-deadline.ts?ms=${timeoutMs}`)];
-  if (isLight(suite)) execArgv.push(preload("end-after-failure.ts"));
+  const deadline = `file-deadline.ts?ms=${isLong ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS}`;
+  const execArgv = [
+    `--test-timeout=${TEST_TIMEOUT_MS}`,
+    `--import=${new URL(deadline, import.meta.url)}`,
+  ];
   const heavyJobs = isLong ? LONG_CONCURRENCY : PROGRAMS_CONCURRENCY;
   const jobs = run.jobs ?? (isLight(suite) ? CONCURRENCY : heavyJobs);
   const entry = (file: string): string =>
     file.startsWith("e2e/programs/") && process.env[ISOLATED] === undefined
-      ? isolated(file, folder)
+      ? isolated(file, folder, execArgv)
       : file;
   try {
     if (pieces !== undefined)
-      return await pieces.run(part, jobs, (file) =>
-        report.run([entry(file)], timeoutMs, 1, execArgv),
-      );
+      return await pieces.run(part, jobs, (file) => report.run([entry(file)], 1, execArgv));
     const entries = isLight(suite)
       ? groupFiles(files, (path) => readFileSync(path, "utf8")).map((group, place) =>
           entryOf(group, join(folder, `${place}.mjs`)),
         )
       : files.map(entry);
-    return (await report.run(entries, timeoutMs, jobs, execArgv)).hasPassed;
+    return (await report.run(entries, jobs, execArgv)).hasPassed;
   } finally {
     Object.assign(process.env, outer);
   }
@@ -136,19 +138,15 @@ function entryOf(group: readonly string[], spare: string): string {
 }
 
 /** Returns a file that runs a test with only loopback. Other long tests need the network. */
-function isolated(file: string, folder: string): string {
+function isolated(file: string, folder: string, execArgv: readonly string[]): string {
   const path = join(folder, `${file.replaceAll("/", "-")}.mjs`);
   const lines = [
     `import { runWithOnlyLoopback } from "${new URL("only-loopback.ts", import.meta.url)}";`,
-    `process.exitCode = runWithOnlyLoopback(${JSON.stringify([process.execPath, file])});`,
+    // This process has no tests of its own to report.
+    `process.exit(runWithOnlyLoopback(${JSON.stringify([process.execPath, ...execArgv, file])}));`,
   ];
   writeFileSync(path, lines.join("\n"));
   return path;
-}
-
-/** The option of Node.js that loads a neighbour of this file first. */
-function preload(file: string): string {
-  return `--import=${new URL(file, import.meta.url)}`;
 }
 
 try {

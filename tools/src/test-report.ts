@@ -40,7 +40,6 @@ export class TestReport {
   /** `execArgv` are options of Node.js for the process of each file. */
   async run(
     paths: readonly string[],
-    timeoutMs: number,
     concurrency: number,
     execArgv: readonly string[],
   ): Promise<RunOutcome> {
@@ -48,12 +47,7 @@ export class TestReport {
     const unfinished = new Set(files);
     const skips = new Set<string>();
     let hasFailed = false;
-    const events = run({
-      files,
-      concurrency,
-      execArgv,
-      timeout: timeoutMs + 5_000, // after the file's own deadline, which reports what is still open
-    });
+    const events = run({ files, concurrency, execArgv });
     const brief = this.#isVerbose ? undefined : new BriefReport(process.stdout, files.length);
     // The events of one file come together, also if several files run at once.
     let lastTest = "";

@@ -37,6 +37,16 @@ writeTest(
     throw new Error("why");
   }));`,
 );
+writeTest(
+  "hung.long",
+  `import { test } from "node:test";
+  import { withCluster } from "${new URL("../../packages/cli/testing/index.ts", import.meta.url)}";
+  const running = Promise.withResolvers();
+  void withCluster({ size: 1 }, () => new Promise(running.resolve));
+  await running.promise;
+  test("hangs", { timeout: 1 }, () => new Promise(() => {}));`,
+);
+writeTest("options.long", PASSES.replace("{})", "console.log(process.execArgv.join()))"));
 
 function writeTest(name: string, text: string): void {
   write(`a/src/${name}.test.ts`, text);
@@ -84,6 +94,18 @@ test("the summary says where a failed cluster has left its logs and records", ()
   const [, folder = ""] = /are kept in (.*)/.exec(readFileSync(file, "utf8")) ?? [];
   assert.equal(readFileSync(join(folder, "history.ndjson"), "utf8"), '{"put":1}\n');
   assert.match(readFileSync(join(folder, "node-1.log"), "utf8"), /leader/);
+});
+
+test("a long test that hangs ends its file, and its cluster leaves its logs", () => {
+  const { output, status } = runWith({ CI: "", TMPDIR: project }, "--long", "hung");
+  assert.equal(status, 1);
+  assert.match(output, /^FAILURE hangs: test timed out/m);
+  const [, folder = ""] = /are kept in (.*)/.exec(output) ?? [];
+  assert.match(readFileSync(join(folder, "node-1.log"), "utf8"), /leader/);
+});
+
+test("a long test has a quarter of an hour", () => {
+  assert.match(runTests("--long", "--verbose", "options").output, /timeout=900000(?!.*timeout=0)/);
 });
 
 test("a failing test ends with 1", () => {

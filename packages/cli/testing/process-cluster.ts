@@ -1,6 +1,7 @@
 /** A cluster of real processes on loopback, each with RocksDB in a temporary directory. */
 
 import assert from "node:assert/strict";
+import { channel } from "node:diagnostics_channel";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -14,6 +15,8 @@ const HOST = "127.0.0.1";
 
 /** How many lines of each node's output are printed after a failure. */
 const TAIL_LINES = 40;
+/** The runner says here that a test has failed or run out of time, before the test's hooks stop its cluster. */
+const failures = channel("caucus:test-failure");
 
 export interface ProcessClusterOptions {
   /** Default 3. */
@@ -51,11 +54,13 @@ export class ProcessCluster {
   readonly #options: ProcessClusterOptions;
   readonly #nodes: NodeProcess[] = [];
   readonly #records = new Map<string, () => Iterable<unknown>>();
+  readonly #report = (): void => this.reportFailure();
   #tls: NodePlace["tls"];
 
   private constructor(directory: string, options: ProcessClusterOptions) {
     this.#directory = directory;
     this.#options = options;
+    failures.subscribe(this.#report);
   }
 
   /** Starts all nodes at once and waits until they are ready. */
@@ -128,6 +133,7 @@ export class ProcessCluster {
 
   /** Kills the running nodes and removes all directories. */
   async stop(): Promise<void> {
+    failures.unsubscribe(this.#report);
     await Promise.all(this.running.map((node) => node.kill("SIGKILL")));
     await rm(this.#directory, { recursive: true, force: true });
   }
@@ -152,6 +158,7 @@ export class ProcessCluster {
    * and the test's records in a folder that stays, and prints its path for the runner's summary.
    */
   reportFailure(): void {
+    failures.unsubscribe(this.#report);
     this.printOutput();
     const folder = mkdtempSync(join(tmpdir(), "caucus-failure-"));
     for (const [position, { output }] of this.#nodes.entries()) {
