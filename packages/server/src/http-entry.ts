@@ -59,6 +59,7 @@ export {
   SMALL_RESPONSE_BYTES,
   sendLong,
   sendPieces,
+  streamOf,
 } from "./http/response-limits.ts";
 export {
   BEARER_PROTOCOL,

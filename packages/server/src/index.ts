@@ -44,7 +44,7 @@ export { standbyMetrics } from "./metrics/disk-series.ts";
 export { PROMETHEUS_TYPE } from "./metrics/exporter.ts";
 export type { Sample } from "./metrics/series.ts";
 export { hasRaft, type ServerOptions } from "./options.ts";
-export type { Built, LongResponse, ResponsePlan } from "./responses/long-responses.ts";
+export type { Built, LongResponse, ResponsePlan, Write } from "./responses/long-responses.ts";
 export { type ListSource, PagedList } from "./responses/paged-list.ts";
 export { PAGE_BYTES, type ResponseMemory } from "./responses/response-memory.ts";
 export { Server } from "./server.ts";

@@ -86,8 +86,10 @@ async function serve(context: RequestContext, request: Request, responses: LongR
     return await setImmediate();
   }
   const plan = { permissions: [], name, build: (memory: ResponseMemory) => build(request, memory) };
-  for await (const _part of (await responses.get(context, plan)).parts((piece) => [piece]))
+  const write = async () => {
     for (let turns = isSlow ? 5 : 0; turns > 0; turns--) await setImmediate();
+  };
+  await (await responses.get(context, plan)).send(write, (piece) => [piece]);
 }
 
 test("H267: no request waits for what it holds, so every crowd is served, and nothing stays reserved", async (t) => {

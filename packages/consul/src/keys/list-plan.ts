@@ -47,34 +47,35 @@ export function listPlan(
       const encoding: PageEncoding<ListPage> =
         isPretty || separator ? { format: CONSUL_PAGE, argument: style } : rows;
       const list = new PagedList({ keyValues: keys, range: keys.range, options, encoding }, memory);
-      const pages = await list.pages(true);
       const tally = { newest: 0, hasSkipped: false };
-      const { pieces, rest } = await memory.gather(joined(list, pages, style, tally));
+      const { pieces, rest } = await memory.gather(await joined(list, style, tally));
       return { revision: list.latest, pieces, rest, tally };
     },
   };
 }
 
 /** Makes one array of the pages, and leaves out what is inside of large folders. */
-async function* joined(
+function joined(
   list: PagedList<ListPage>,
-  pages: AsyncIterable<ListPage>,
   style: ListStyle,
   tally: Tally,
-): AsyncGenerator<Uint8Array> {
+): Promise<AsyncIterator<Uint8Array>> {
   let isEmpty = true;
-  for await (const { bytes, folderEnd, lastName, newest } of pages) {
+  const of = ({ bytes, folderEnd, lastName, newest }: ListPage): Uint8Array => {
     const skips = folderEnd !== undefined && list.skipTo(folderEnd);
     // The next folder may be large too, so little of it is read.
     list.pageKeys = skips ? SKIPPED_KEYS_MIN : Math.min(4 * list.pageKeys, LIST_LIMIT_MAX);
     style.lastName = lastName;
     tally.hasSkipped ||= skips;
     tally.newest = Math.max(tally.newest, newest);
-    if (bytes.length === 0) continue;
-    // Sending is paced by the sizes of the pieces, so the bracket must not be one of its own.
-    yield isEmpty ? Buffer.concat([Buffer.from("["), bytes.subarray(1)]) : bytes;
+    if (bytes.length === 0 || !isEmpty) return bytes;
     isEmpty = false;
-  }
-  tally.count = list.keys;
-  yield Buffer.from(isEmpty ? "[]" : "]");
+    // Sending is paced by the sizes of the pieces, so the bracket must not be one of its own.
+    return Buffer.concat([Buffer.from("["), bytes.subarray(1)]);
+  };
+  const end = (): Uint8Array => {
+    tally.count = list.keys;
+    return Buffer.from(isEmpty ? "[]" : "]");
+  };
+  return list.pieces({ of, end, maybeSmall: true });
 }

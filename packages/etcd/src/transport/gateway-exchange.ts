@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { create, type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import type { Scheduler } from "@caucus/base";
 import { timeoutIn } from "@caucus/grpc";
-import type { LongResponse, RequestContext } from "@caucus/server";
+import type { LongResponse, RequestContext, Write } from "@caucus/server";
 import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
 import type { Method } from "../calls/method.ts";
 import { etcdError, type Status } from "../calls/status.ts";
@@ -146,34 +146,31 @@ export class GatewayExchange implements Exchange {
     if (sizeOf(message) <= WHOLE_BYTES_MAX)
       this.#sendWhole(200, Buffer.concat([...jsonPieces(schema, message)]));
     else
-      void this.#write(
-        schema,
-        message.flatMap((piece) => [...wholeFields(piece)]),
-      ).then(() => this.#response.end());
+      void this.#write(schema, async (write) => {
+        for (const piece of message) for (const fields of wholeFields(piece)) await write(fields);
+      }).then(() => this.#response.end());
   }
 
   async answerInParts(schema: DescMessage, answer: LongResponse): Promise<void> {
-    if (this.#isOpen) await this.#write(schema, answer.parts(wholeFields));
+    if (this.#isOpen) await this.#write(schema, (write) => answer.send(write, wholeFields));
   }
 
   /** Writes the parts of one message no faster than the client reads them. */
-  async #write(
-    schema: DescMessage,
-    parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-  ): Promise<void> {
+  async #write(schema: DescMessage, send: (write: Write) => Promise<void>): Promise<void> {
     const [response, json] = [this.#response, new JsonWriter(schema)];
     let goOn = (): void => {};
     this.#context?.onClose(() => goOn());
     this.#isWithinAnswer = true;
     response.writeHead(200, JSON_TYPE);
-    for await (const fields of parts) {
+    await send(async (fields) => {
+      if (response.destroyed) return;
       const text = await this.#slices.callFor(this.#context, "long", () => json.add(fields));
       if (response.destroyed) return;
       await new Promise<void>((resolve) => {
         goOn = resolve;
         response.write(Buffer.from(text), () => resolve());
       });
-    }
+    });
     this.#isWithinAnswer = false;
     if (!response.destroyed) response.write(Buffer.from(json.end()));
   }

@@ -119,12 +119,12 @@ export class GrpcExchange implements Exchange, StreamEvents {
     const stream = this.#stream;
     let left = bytes;
     stream.announce(bytes);
-    for await (const part of answer.parts()) {
+    await answer.send(async (part) => {
       const sent = new Promise((taken) => stream.send([part], { taken }));
       left -= part.length;
       if (left === 0) stream.finish();
       else if (this.isBusy) await sent;
-    }
+    });
   }
 
   end(status?: Status): void {

@@ -1,4 +1,5 @@
-import type { Readable } from "node:stream";
+import { type Readable, Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { encodeRelayed } from "@caucus/agent";
 import { type CallStream, ERRORS } from "@caucus/grpc";
 import type { Channel } from "@caucus/server";
@@ -53,19 +54,24 @@ export class RelayStream implements Channel {
   /** Sends as fast as the agent's client reads. If the body fails, the answer breaks off. */
   async sendPieces(status: number, body: Readable | readonly (string | Buffer)[]): Promise<void> {
     this.#sendHead(status, false, "");
+    // A loop over the body would keep the last part, and so its whole page, while the next one waits.
+    const write = (part: Buffer, _: string, done: (error?: Error) => void): void =>
+      void this.#sendPart(part).then(() => done(), done);
     try {
-      for await (const part of body as AsyncIterable<string | Buffer>) {
-        const bytes = typeof part === "string" ? Buffer.from(part) : part;
-        for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
-          const piece = bytes.subarray(at, at + PIECE_BYTES);
-          if (!(await new Promise((taken) => this.#stream.send([piece], { taken })))) return;
-          this.flushedBytes += piece.length;
-          this.sentBytes += piece.length;
-        }
-      }
+      await pipeline(body, new Writable({ highWaterMark: 0, write }));
       this.#stream.finish();
     } catch {
       this.destroy();
+    }
+  }
+
+  async #sendPart(part: Buffer): Promise<void> {
+    for (let at = 0; at < part.length; at += PIECE_BYTES) {
+      const piece = part.subarray(at, at + PIECE_BYTES);
+      if (!(await new Promise((taken) => this.#stream.send([piece], { taken }))))
+        throw new Error("the agent's stream has closed");
+      this.flushedBytes += piece.length;
+      this.sentBytes += piece.length;
     }
   }
 

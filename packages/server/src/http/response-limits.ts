@@ -2,7 +2,7 @@
 
 import { Readable } from "node:stream";
 import type { FastifyInstance } from "fastify";
-import type { LongResponse } from "../responses/long-responses.ts";
+import type { LongResponse, Write } from "../responses/long-responses.ts";
 import { bytesIn } from "../responses/response-memory.ts";
 import { hasBody } from "./bodies/body-limits.ts";
 import type { RouteReply, RouteRequest } from "./exchange.ts";
@@ -101,7 +101,23 @@ export function sendLong(reply: RouteReply, response: LongResponse): RouteReply 
   }
   context.deadlineMs = Number.POSITIVE_INFINITY;
   context.onRevoked(() => reply.raw.destroy());
-  return reply.send(Readable.from(response.parts(), AS_TAKEN));
+  return reply.send(streamOf(response.send));
+}
+
+/** It reads nothing ahead, because a page counts only until its last part is taken. */
+export function streamOf(send: (write: Write) => Promise<void>): Readable {
+  const write: Write = (part) =>
+    new Promise<void>((taken) => {
+      goOn = taken;
+      body.push(part);
+    });
+  let goOn = (): void =>
+    void send(write).then(
+      () => body.push(null),
+      (thrown: Error) => body.destroy(thrown),
+    );
+  const body: Readable = new Readable({ highWaterMark: 0, read: () => goOn() });
+  return body;
 }
 
 /** Length of all texts in a response, which is at most its length as JSON. */

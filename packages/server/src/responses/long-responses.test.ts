@@ -4,7 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { CaucusError, memorySizes, processScheduler, setMemory, setMemoryShare } from "@caucus/base";
 import { contextOf, newServer } from "../../test/contexts.ts";
 import { VIEW_BYTES } from "../memory/budgets.ts";
-import { type Built, LongResponses, type ResponsePlan } from "./long-responses.ts";
+import { type Built, type LongResponse, LongResponses, type ResponsePlan, type Write } from "./long-responses.ts";
 import { PAGE_BYTES_MIN, type ResponseMemory } from "./response-memory.ts";
 
 const MIB = 1_024 * 1_024;
@@ -49,6 +49,10 @@ function setUp(standing: "user" | "stranger" = "user") {
       0,
     ) / MIB;
   return { ask, budgets, exhaust, heldMib, responses, seen };
+}
+
+async function sendPages(response: Promise<LongResponse>, write: Write): Promise<void> {
+  await (await response).send(write, (whole) => [whole]);
 }
 
 test("H150: a shared response counts once, for as long as any client has not read it", async () => {
@@ -127,12 +131,12 @@ test("H150: a request that waits for its own address's share holds up no equal o
 test("H43: a streamed response frees what it has gathered, and then reads one page ahead", async () => {
   const { ask, heldMib, seen } = setUp();
   let sent = 0;
-  for await (const page of (await ask(100).response).parts((whole) => [whole])) {
+  await sendPages(ask(100).response, async (page) => {
     sent += page.length / MIB;
-    if (sent < 80 || sent > 81) continue;
+    if (sent < 80 || sent > 81) return;
     await setImmediate();
     assert.ok(seen.bytes / MIB - sent <= 2 && heldMib() <= 4, `${heldMib()} MiB are held`);
-  }
+  });
   assert.equal(sent, 100);
 });
 
@@ -141,7 +145,7 @@ test("H43: the pages of a slow client shrink, and it holds no slot; they grow wh
   t.mock.method(performance, "now", () => nowMs);
   const { ask, budgets, heldMib, seen } = setUp();
   let sent = 0;
-  for await (const page of (await ask(300).response).parts((whole) => [whole])) {
+  await sendPages(ask(300).response, async (page) => {
     sent += page.length / MIB;
     // 50 kB a second.
     if (sent < 40) nowMs += page.length / 50;
@@ -150,7 +154,7 @@ test("H43: the pages of a slow client shrink, and it holds no slot; they grow wh
         [page.length, heldMib() * MIB, budgets.slots.bytes],
         [PAGE_BYTES_MIN, VIEW_BYTES, 0],
       );
-  }
+  });
   assert.equal(sent, 300);
   assert.ok((seen.pages.at(-2) as number) > PAGE_BYTES_MIN);
 });
@@ -158,11 +162,16 @@ test("H43: the pages of a slow client shrink, and it holds no slot; they grow wh
 test("H43: a response whose permission ends frees its memory, although its client reads nothing", async () => {
   const { ask, heldMib } = setUp();
   const { context, response } = ask(100);
-  const parts = (await response).parts();
-  await parts.next();
+  const [written, taken] = [Promise.withResolvers<void>(), Promise.withResolvers()];
+  const sent = (await response).send(() => {
+    written.resolve();
+    return taken.promise;
+  });
+  await written.promise;
   context.end(new CaucusError("unauthenticated", "revoked"));
   assert.equal(heldMib(), 0);
-  await assert.rejects(parts.next(), /revoked/);
+  taken.resolve(true);
+  await assert.rejects(sent, /revoked/);
 });
 
 test("H261: a node that is nearly full begins a response that can't be streamed only if it fits, and finishes it", async (t) => {

@@ -36,10 +36,12 @@ export interface ResponsePlan<Result extends Built> {
 /** Turns a piece into the parts that are written one by one. */
 export type Cut = (piece: Uint8Array) => Iterable<Uint8Array>;
 
+export type Write = (part: Uint8Array) => Promise<unknown> | undefined;
+
 export interface LongResponse<Result extends Built = Built> {
   readonly built: Result;
-  /** Call it once, and take each part when the socket has the one before. */
-  parts(cut?: Cut): AsyncGenerator<Uint8Array>;
+  /** Call it once. `write` resolves when the socket has the part, and must not keep it. */
+  send(write: Write, cut?: Cut): Promise<void>;
 }
 
 interface Finished {
@@ -119,7 +121,7 @@ export class LongResponses {
     if (isStream || built.rest !== undefined || bytes > context.entrance.uncountedBytes)
       context.endWithout(permissions, isStream);
     context.onRevoked(leave);
-    return { built, parts: (cut = bySize) => this.#parts(built, memory, cut) };
+    return { built, send: (write, cut = bySize) => this.#send(built, memory, write, cut) };
   }
 
   /** The others build for themselves after a failure, which may be that of this client's permissions. */
@@ -185,14 +187,15 @@ export class LongResponses {
     if (this.#cached.delete(name)) this.#cachedBytes -= name.length + bytes;
   }
 
-  async *#parts(
+  async #send(
     { pieces, rest }: Built,
     memory: ResponseMemory,
+    write: Write,
     cut: Cut,
-  ): AsyncGenerator<Uint8Array> {
+  ): Promise<void> {
     const { context, taken } = memory;
     const scheduler = this.#scheduler;
-    for await (const piece of rest === undefined ? pieces : streamed(pieces, rest, memory)) {
+    const sendPiece = async (piece: Uint8Array): Promise<void> => {
       for (const part of cut(piece)) {
         // H150: all long responses share a slice, because another client's put takes several turns.
         await scheduler.call("sending", () =>
@@ -200,31 +203,42 @@ export class LongResponses {
         );
         context.check();
         const sinceMs = performance.now();
-        yield part;
+        await write(part);
         taken.bytes += part.length;
         taken.timeMs += performance.now() - sinceMs;
       }
-    }
+    };
+    if (rest !== undefined) return await stream(pieces, rest, memory, sendPiece);
+    for (const piece of pieces) await sendPiece(piece);
   }
 }
 
-/** Frees each piece once it is sent. For a fast client, it reads the next page meanwhile. */
-async function* streamed(
+/**
+ * Frees each piece once it is sent. For a fast client, it reads the next page meanwhile. A function that awaits keeps
+ * all values that it has had, also those out of scope. So only functions that end with a piece may touch it.
+ */
+async function stream(
   pieces: Uint8Array[],
   rest: AsyncIterator<Uint8Array>,
   memory: ResponseMemory,
-): AsyncGenerator<Uint8Array> {
+  sendPiece: (piece: Uint8Array) => Promise<void>,
+): Promise<void> {
+  const readNext = async (): Promise<boolean> => {
+    const { done, value } = await rest.next();
+    if (done !== true) pieces.push(value);
+    return done !== true;
+  };
+  const sendFirst = (): Promise<void> | undefined =>
+    pieces.length > 0 ? sendPiece(pieces.shift() as Uint8Array) : undefined;
   for (;;) {
     memory.count(bytesIn(pieces));
-    const next = pieces.length <= Number(memory.isFast) ? rest.next() : undefined;
+    const hasNext = pieces.length <= Number(memory.isFast) ? readNext() : undefined;
     // A failure is thrown below, unless the client has gone by then.
-    next?.catch(() => undefined);
-    yield* pieces.splice(0, 1);
-    if (next === undefined) continue;
+    hasNext?.catch(() => undefined);
+    await sendFirst();
+    if (hasNext === undefined) continue;
     memory.count(0, true);
-    const { done, value } = await next;
-    if (done === true) return;
-    pieces.push(value);
+    if (!(await hasNext)) return;
   }
 }
 

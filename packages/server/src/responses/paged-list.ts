@@ -25,6 +25,14 @@ export interface ListSource<Page> {
   readonly encoding?: PageEncoding<Page> | undefined;
 }
 
+/** How the pages of a list become the pieces of its response. */
+export interface PieceFormat<Page> {
+  of(page: Page): Uint8Array | Promise<Uint8Array>;
+  readonly end?: () => Uint8Array | undefined;
+  /** Whether it first tries to read the list at once. Default false. */
+  readonly maybeSmall?: boolean;
+}
+
 /** For a read after the barrier: this node has the revision, so no other node needs to be asked. */
 const LOCAL = { consistency: "local", maxStaleMs: undefined } as const;
 /** About what a format adds to each key, so that a small page of short keys stays small. */
@@ -108,18 +116,35 @@ export class PagedList<Page> {
   }
 
   /**
-   * Reads the first page, and resolves with all of them. N158: a view keeps the revision until the last
-   * page is taken, or the request ends. With `maybeSmall`, it first tries to read the list at once.
+   * Reads the first page, and resolves with the piece of each page that has one, and then that of `end`. N158: a view
+   * keeps the revision until the last page is taken, or the request ends.
    */
-  async pages(maybeSmall = false): Promise<AsyncGenerator<Page>> {
-    const small = maybeSmall ? await this.small() : undefined;
-    if (small !== undefined) return this.#from([small]);
+  async pieces({ end, maybeSmall, of }: PieceFormat<Page>): Promise<AsyncIterator<Uint8Array>> {
+    const small = maybeSmall === true ? await this.small() : undefined;
+    const first: Page[] = [small ?? (await this.begin())];
+    let isEnded = false;
+    // Unlike a generator, this keeps no page while it waits for the next.
+    const next = async (): Promise<IteratorResult<Uint8Array>> => {
+      while (first.length > 0 || !this.isDone) {
+        const value = await of(first.pop() ?? (await this.page()));
+        if (value.length > 0) return { value };
+      }
+      this.#options.view?.close();
+      const value = isEnded ? undefined : end?.();
+      isEnded = true;
+      return value === undefined ? { done: true, value } : { value };
+    };
+    return { next };
+  }
+
+  /** The first page, with a view if one is free. */
+  async begin(): Promise<Page> {
     if (this.#memory?.tryView() === true) {
       const view = await this.#source.keyValues.openView(this.#source.range);
       this.#memory.onRelease(() => view.close());
       this.#options = { ...this.#options, view };
     }
-    return this.#from([await this.page()]);
+    return await this.page();
   }
 
   /** Leaves out the keys before `key`. Returns whether there were any. */
@@ -136,13 +161,6 @@ export class PagedList<Page> {
     const heads = new PagedList({ ...this.#source, options, limit, encoding }, this.#memory);
     heads.next = this.next;
     return heads;
-  }
-
-  /** The first page comes in an array, so that the generator does not keep it in memory. */
-  async *#from(first: Page[]): AsyncGenerator<Page> {
-    yield first.pop() as Page;
-    while (!this.isDone) yield await this.page();
-    this.#options.view?.close();
   }
 
   async #read(keysMax: number, options: ListOptions): Promise<Page> {

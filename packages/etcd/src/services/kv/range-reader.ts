@@ -78,17 +78,17 @@ export class RangeReader {
       permissions: [onKeys("read", reading.query.keys)],
       build: async (memory) => {
         const list = new PagedList(pagesOf(reading), memory);
-        const chunks = this.#chunks(reading, list, await list.pages());
+        const chunks = await list.pieces({ of: (page) => this.#chunk(reading, list, page) });
         return { revision: list.latest, ...(await memory.gather(chunks, 0)) };
       },
     });
-    for await (const chunk of answer.parts((whole) => [whole])) {
-      const message = streamMessageOf([chunk]);
+    const write = (chunk: Uint8Array): Promise<void> => {
       call.context.sentBytes += chunk.length;
-      await new Promise<void>((taken) =>
-        call.exchange.send(RangeStreamResponseSchema, message, taken),
+      return new Promise((taken) =>
+        call.exchange.send(RangeStreamResponseSchema, streamMessageOf([chunk]), taken),
       );
-    }
+    };
+    await answer.send(write, (whole) => [whole]);
     return undefined;
   }
 
@@ -123,17 +123,13 @@ export class RangeReader {
   /** A message begins with its length. So what can't be gathered is measured first, and then streamed. */
   async #plain(reading: Reading, memory: ResponseMemory): Promise<BuiltRange> {
     const list = new PagedList(pagesOf(reading), memory);
-    const pages = await list.pages();
     let lastKey: Uint8Array | undefined;
     let end: Uint8Array | undefined;
-    const encoded = async function* (): AsyncGenerator<Uint8Array> {
-      for await (const page of pages) {
-        lastKey = page.lastKey ?? lastKey;
-        yield page.bytes;
-      }
-      if (end !== undefined) yield end;
+    const of = (page: RowPage): Uint8Array => {
+      lastKey = page.lastKey ?? lastKey;
+      return page.bytes;
     };
-    const { pieces, rest } = await memory.gather(encoded());
+    const { pieces, rest } = await memory.gather(await list.pieces({ of, end: () => end }));
     pieces.unshift(this.#header(list));
     let bytes = sizeOf(pieces);
     const heads = list.heads({ format: RANGE_LENGTH, argument: reading.query.needsValues });
@@ -153,8 +149,8 @@ export class RangeReader {
   async #sorted(reading: Reading, memory: ResponseMemory): Promise<BuiltRange> {
     const list = new PagedList(pagesOf(reading), memory);
     const choice = reading.query.choice() as ChosenRows;
-    for await (const { bytes } of await list.pages()) {
-      choice.add(bytes, list.isDone);
+    for (let isFirst = true; isFirst || !list.isDone; isFirst = false) {
+      choice.add((await (isFirst ? list.begin() : list.page())).bytes, list.isDone);
       if (choice.heldBytes > CHOSEN_BYTES_MAX)
         throw tooLarge(`${CHOSEN_BYTES_MAX} bytes if it is sorted or filtered`);
       if (choice.keys > CHOSEN_KEYS_MAX)
@@ -169,16 +165,13 @@ export class RangeReader {
     return { revision: list.latest, pieces, bytes: sizeOf(pieces) };
   }
 
-  async *#chunks(
+  async #chunk(
     reading: Reading,
     list: PagedList<RowPage>,
-    pages: AsyncIterable<RowPage>,
-  ): AsyncGenerator<Uint8Array> {
-    for await (const { bytes, lastKey } of pages) {
-      if (list.isDone)
-        yield Buffer.concat([this.#header(list), bytes, await this.#end(reading, list, lastKey)]);
-      else if (bytes.length > 0) yield bytes;
-    }
+    { bytes, lastKey }: RowPage,
+  ): Promise<Uint8Array> {
+    if (!list.isDone) return bytes;
+    return Buffer.concat([this.#header(list), bytes, await this.#end(reading, list, lastKey)]);
   }
 
   #header({ latest }: { readonly latest: number }): Uint8Array {

@@ -1,6 +1,6 @@
 /** The route that lists keys: page by page, as a stream, or only their number. */
 
-import { Readable } from "node:stream";
+import type { Readable } from "node:stream";
 import { LIST_LIMIT_DEFAULT, type ListBody, type ListQuery, listSchema } from "@caucus/api";
 import {
   compareBytes,
@@ -27,6 +27,7 @@ import {
   rangeOf,
   revisionOf,
   sendLong,
+  streamOf,
 } from "@caucus/server/http";
 import type { FastifyReply } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
@@ -89,26 +90,23 @@ async function sendPage(
     revision: first.latest,
     async build(memory) {
       const list = new PagedList({ ...source, bytesMax: LIST_BYTES_MAX }, memory);
-      const pieces = await memory.gather(bodyOf(list, await list.pages()));
-      return { revision: list.latest, ...pieces };
+      const { pieces, rest } = await memory.gather(await entriesOf(list));
+      pieces.unshift(BODY_START);
+      return { revision: list.latest, pieces, rest };
     },
   });
   sendLong(reply.header(REVISION_HEADER, response.built.revision).type(JSON_TYPE), response);
 }
 
-/** A `ListBody`, from pages of its entries. */
-async function* bodyOf(
-  list: PagedList<RowPage>,
-  pages: AsyncIterable<RowPage>,
-): AsyncGenerator<Uint8Array> {
-  yield BODY_START;
-  let skipped = 1;
-  for await (const { bytes } of pages) {
-    if (bytes.length === 0) continue;
-    yield bytes.subarray(skipped);
-    skipped = 0;
-  }
-  yield endOf(list);
+/** A `ListBody` after its start. Each page begins with a comma. */
+function entriesOf(list: PagedList<RowPage>): Promise<AsyncIterator<Uint8Array>> {
+  let isEmpty = true;
+  const of = ({ bytes }: RowPage): Uint8Array => {
+    const piece = isEmpty ? bytes.subarray(1) : bytes;
+    isEmpty &&= bytes.length === 0;
+    return piece;
+  };
+  return list.pieces({ of, end: () => endOf(list) });
 }
 
 function endOf({ next, revision }: PagedList<RowPage>): Uint8Array {
@@ -129,16 +127,12 @@ async function streamList(
     isStream: true,
     async build(memory) {
       const list = new PagedList(source, memory);
-      const pieces = await memory.gather(linesOf(await list.pages()), 0);
+      const pieces = await memory.gather(await list.pieces({ of: ({ bytes }) => bytes }), 0);
       return { revision: list.latest, ...pieces };
     },
   });
   const body = streamOfLines(context, response);
   void reply.header(REVISION_HEADER, response.built.revision).type(NDJSON_TYPE).send(body);
-}
-
-async function* linesOf(pages: AsyncIterable<RowPage>): AsyncGenerator<Uint8Array> {
-  for await (const { bytes } of pages) yield bytes;
 }
 
 /** The keys that meet all of `prefix`, `from`, `to` and `after`. */
@@ -163,27 +157,14 @@ const NEWLINE = 0x0a;
  * `{"error": …}`.
  */
 function streamOfLines(context: RequestContext, response: LongResponse): Readable {
-  let parts: AsyncGenerator<Uint8Array> | undefined = response.parts(wholeLines);
-  const end = (lastLine: string): void => {
-    if (parts === undefined) return;
-    parts = undefined;
-    if (lastLine !== "") body.push(lastLine);
-    body.push(null);
-  };
-  const fail = (thrown: unknown): void =>
-    end(`${JSON.stringify({ error: problemOfThrown(thrown, 0) })}\n`);
-  const body = new Readable({
-    highWaterMark: 1,
-    read() {
-      parts?.next().then(({ done, value }) => {
-        if (done === true) end("");
-        else if (parts !== undefined) body.push(value);
-      }, fail);
-    },
-  });
   context.deadlineMs = Number.POSITIVE_INFINITY;
-  context.onRevoked(fail);
-  return body;
+  const revoked = new Promise((resolve) => context.onRevoked(resolve));
+  return streamOf(async (write) => {
+    const sent = response.send(write, wholeLines).catch((thrown: unknown) => thrown);
+    const failure = await Promise.race([revoked, sent]);
+    if (failure !== undefined)
+      void write(Buffer.from(`${JSON.stringify({ error: problemOfThrown(failure, 0) })}\n`));
+  });
 }
 
 /** An error can follow any part, so each ends with a line. */
