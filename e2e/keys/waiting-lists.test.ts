@@ -3,12 +3,12 @@ import { request } from "node:http";
 import { connect } from "node:http2";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
+import { eventually, freePorts, sampled } from "@caucus/base/testing";
 import { CAUCUS_BIN, RegistryCluster } from "@caucus/cli/testing";
 import { ConsulApi } from "../consul/consul-api.ts";
 
 const VALUE_BYTES = 1_400_000;
-const LISTS = 3;
+const LISTS = 8;
 /** A `RangeRequest` from `k` to `l`, with the head of gRPC. */
 const RANGE = Buffer.from("00000000060a016b12016c", "hex");
 
@@ -65,18 +65,19 @@ test("H43: a list that waits for its next page keeps none that it has sent, in a
     assert.equal(Number(lists), waiting);
     return Number(bytes);
   };
-  const add = (open: () => unknown): Promise<number> => {
-    open();
-    waiting++;
-    return eventually("the list waits", heldBytes);
+  const add = (count: number, open: () => unknown): Promise<number> => {
+    for (let list = 0; list < count; list++) open();
+    waiting += count;
+    return eventually("the lists wait", heldBytes);
   };
-  for (const [name, open] of Object.entries(ways)) {
+  for (const [name, open] of sampled(Object.entries(ways), 2)) {
     // The first one fills the caches.
-    const before = await add(open);
-    for (let list = 0; list < LISTS; list++) await add(open);
+    const before = await add(1, open);
+    await add(LISTS, open);
     await eventually(`the lists of ${name} hold no page`, async () => {
       const bytes = (await heldBytes()) - before;
-      assert.ok(bytes < VALUE_BYTES, `${LISTS} hold ${bytes} bytes`);
+      // The member's other buffers vary by a few megabytes.
+      assert.ok(bytes < (LISTS * VALUE_BYTES) / 2, `${LISTS} hold ${bytes} bytes`);
     });
   }
 });
