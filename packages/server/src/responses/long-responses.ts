@@ -36,7 +36,7 @@ export interface ResponsePlan<Result extends Built> {
 /** Turns a piece into the parts that are written one by one. */
 export type Cut = (piece: Uint8Array) => Iterable<Uint8Array>;
 
-export type Write = (part: Uint8Array) => Promise<unknown> | undefined;
+export type Write = (part: Uint8Array) => Promise<unknown>;
 
 export interface LongResponse<Result extends Built = Built> {
   readonly built: Result;

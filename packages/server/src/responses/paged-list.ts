@@ -121,7 +121,7 @@ export class PagedList<Page> {
    */
   async pieces({ end, maybeSmall, of }: PieceFormat<Page>): Promise<AsyncIterator<Uint8Array>> {
     const small = maybeSmall === true ? await this.small() : undefined;
-    const first: Page[] = [small ?? (await this.begin())];
+    const first: Page[] = [small ?? (await this.#begin())];
     let isEnded = false;
     // Unlike a generator, this keeps no page while it waits for the next.
     const next = async (): Promise<IteratorResult<Uint8Array>> => {
@@ -138,7 +138,7 @@ export class PagedList<Page> {
   }
 
   /** The first page, with a view if one is free. */
-  async begin(): Promise<Page> {
+  async #begin(): Promise<Page> {
     if (this.#memory?.tryView() === true) {
       const view = await this.#source.keyValues.openView(this.#source.range);
       this.#memory.onRelease(() => view.close());

@@ -149,14 +149,17 @@ export class RangeReader {
   async #sorted(reading: Reading, memory: ResponseMemory): Promise<BuiltRange> {
     const list = new PagedList(pagesOf(reading), memory);
     const choice = reading.query.choice() as ChosenRows;
-    for (let isFirst = true; isFirst || !list.isDone; isFirst = false) {
-      choice.add((await (isFirst ? list.begin() : list.page())).bytes, list.isDone);
+    const of = ({ bytes }: RowPage): Uint8Array => {
+      choice.add(bytes, list.isDone);
       if (choice.heldBytes > CHOSEN_BYTES_MAX)
         throw tooLarge(`${CHOSEN_BYTES_MAX} bytes if it is sorted or filtered`);
       if (choice.keys > CHOSEN_KEYS_MAX)
         throw tooLarge(`${CHOSEN_KEYS_MAX} keys if it is sorted or filtered`);
       memory.require(choice.heldBytes);
-    }
+      return new Uint8Array(0);
+    };
+    // No page has a piece of its own, so one step reads them all, and closes the view.
+    await (await list.pieces({ of })).next();
     const [pieces, chosen] = [[this.#header(list)], choice.pieces()];
     const copy = (): Uint8Array | undefined => chosen.next().value ?? undefined;
     const { slices } = this.#parts.server.config;
