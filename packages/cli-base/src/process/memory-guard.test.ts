@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { test } from "node:test";
 import { guarded, onMemoryShort } from "@caucus/base";
+import { collectGarbage } from "@caucus/base/garbage";
 import { eventually, needs } from "@caucus/base/testing";
 import { guardMemory, shareAt } from "./memory-guard.ts";
 
@@ -49,13 +51,14 @@ test(
   needs("/proc"),
   async (t) => {
     const held: unknown[] = [Array.from({ length: 1_000_000 }, (_, at) => ({ list: [at] }))];
-    guardMemory(77 * MB, t.signal);
+    const status = readFileSync("/proc/self/status", "utf8");
+    // Just below the last mark, where a large young generation would be a reason to collect, too.
+    guardMemory(76 * MB + (1_024 * Number(/RssAnon:\s*(\d+)/.exec(status)?.[1])) / 0.7, t.signal);
     const before = process.memoryUsage.rss();
-    const isGivenBack = (): boolean => {
-      // Untouched, it takes no memory, but counts as garbage.
-      held[0] = new ArrayBuffer(30 * MB);
-      return process.memoryUsage.rss() < before - 50 * MB;
-    };
+    // V8 may collect by itself, before the guard does.
+    held.pop();
+    collectGarbage({ type: "major" });
+    const isGivenBack = (): boolean => process.memoryUsage.rss() < before - 50 * MB;
     await eventually("the process has shrunk", isGivenBack, 5_000);
   },
 );

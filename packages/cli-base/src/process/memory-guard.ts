@@ -78,6 +78,7 @@ export function guardMemory(limitBytes: number, ended: AbortSignal): void {
   const look = (): void => {
     if (collectorShare < 1) collectNewBuffersIfDue();
     if (share < 1) collector.collectIfDue(share === 0, collectorShare < 1);
+    else collector.notePeak(heldBytes().pages);
     const [usedBytes, nowMs] = [anonymousBytes(), performance.now()];
     // Trimming takes at most a twentieth of the time, or a fifth at the last mark.
     if (share < 1) allocator.trimIfDue(share > 0 ? 19 : 4, usedBytes);
@@ -115,13 +116,18 @@ class Collector {
   #heapPeakBytes = 0;
   #nextMs = 0;
 
+  /** The heap may also grow and shrink far from the limit, and its free pages then stay as well. */
+  notePeak(pagesBytes: number): void {
+    this.#heapPeakBytes = Math.max(this.#heapPeakBytes, pagesBytes);
+  }
+
   /** Collecting takes at most a fifth of the time, or half of it at the last mark. */
   collectIfDue(isAtLastMark: boolean, isUrgent: boolean): void {
     const beganMs = performance.now();
     if (beganMs < this.#nextMs) return;
     const { buffers, heap, pages, spare, young } = heldBytes();
     this.#keptBytes = Math.min(this.#keptBytes, heap + buffers);
-    this.#heapPeakBytes = Math.max(this.#heapPeakBytes, pages);
+    this.notePeak(pages);
     const hasGarbage = isUrgent && heap + buffers >= this.#keptBytes + GARBAGE_BYTES;
     const hasShrunk = pages <= this.#heapPeakBytes - FREE_PAGES_BYTES;
     const isLoose = spare >= SPARE_BYTES || young > MEMORY.youngGeneration / 2;
