@@ -32,7 +32,7 @@ async function onLeader(
     Math.round(bytes / MIB),
   );
   t.diagnostic(
-    `longest turn ${Math.round(after.turnMsMax)} ms, fullest budget ${held} MiB, process ${resident} MiB`,
+    `longest turn ${Math.round(after.turnMsMax)} ms, fullest pool ${held} MiB, process ${resident} MiB`,
   );
   assert.ok(after.heldBytesMax <= 32 * MIB);
   assert.ok(after.turnMsMax < ELECTION_TIMEOUT_MS);

@@ -9,6 +9,7 @@ export interface Report {
   readonly connections: number;
   /** Bytes in the three budgets, watches, and calls. */
   readonly held: readonly number[];
+  /** The most in one pool. Each class of sizes has its own, with a share for each client. */
   readonly heldBytesMax: number;
   /** Connections that were closed because they read nothing. */
   readonly cut: number;
@@ -20,19 +21,16 @@ export interface Report {
 const { count, etcd, node } = JSON.parse(process.argv[2] ?? "");
 const member = await launch({ etcd }, node);
 const { responses, events, records, requests } = member.server.budgets.user;
+const pools = [responses, events, records, requests].flatMap((budget) =>
+  [1, budget.max / 4, budget.max].map((bytes) => budget.poolFor(bytes)),
+);
 let [heldBytesMax, turnMsMax, used] = [0, 0, process.cpuUsage()];
 
 setInterval(() => {
   const { system, user } = process.cpuUsage(used);
   used = process.cpuUsage();
   turnMsMax = Math.max(turnMsMax, (system + user) / 1_000);
-  heldBytesMax = Math.max(
-    heldBytesMax,
-    responses.bytes,
-    records.bytes,
-    events.bytes,
-    requests.bytes,
-  );
+  heldBytesMax = Math.max(heldBytesMax, ...pools.map((pool) => pool.bytes));
 }, 5);
 
 process.on("disconnect", () => process.exit());
