@@ -6,7 +6,7 @@ import {
   isEventStream,
   type MemberAnswer,
 } from "@caucus/agent";
-import type { RequestContext } from "@caucus/server";
+import { type RequestContext, unsentBytes } from "@caucus/server";
 
 /** As at a member, a response of up to this size never waits behind slow downloads. */
 const SHORT_BYTES: number = 64 * 1_024;
@@ -49,10 +49,14 @@ export async function forwardWithinBudget(
  */
 function countWhileBehind(context: RequestContext, source: Readable): void {
   const reservation = context.reservation("downloads");
+  let nextLook: NodeJS.Timeout | undefined;
   const count = (): void => {
+    clearTimeout(nextLook);
     // A large event also pauses the source, although the system takes it within the same tick.
     const isBehind = source.isPaused() && context.connection.writableLength > 0;
     if (!isBehind) reservation.giveBack();
+    // TLS reports a write only in the next turn, and begins the next one then.
+    else if (unsentBytes(context.connection) === 0) nextLook = setTimeout(count, 1).unref();
     else if (reservation.size > 0 || reservation.tryGrow(1, WATCHES_PART)) reservation.send(1);
     else for (const stream of [context.connection, source]) stream.destroy();
   };

@@ -3,9 +3,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { RequestListener } from "node:http";
 import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import { PassThrough } from "node:stream";
 import { type TestContext, test } from "node:test";
+import { connect } from "node:tls";
+import { memorySizes, setMemory } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { createAgentService, startGossip } from "@caucus/node";
 import {
@@ -17,6 +19,7 @@ import {
   type NodeSecurityOptions,
 } from "@caucus/security";
 import { certificateFor, requestHttps } from "@caucus/security/testing";
+import { DOWNLOAD_BYTES } from "@caucus/server";
 import { WebSocket } from "ws";
 import { createHttpServer } from "../src/index.ts";
 import { gossiped, startPretender } from "./agent.ts";
@@ -250,4 +253,35 @@ test("H134: an agent is in mixed mode only for as long as its member is", async 
   security.require();
   await eventually("the agent refuses plain gossip", () => gossip.isSealRequired);
   assert.equal(await status("GET /members"), 401);
+});
+
+test("H84: over TLS, stalled watches take an agent's places, and a prompt one needs none", async (t) => {
+  setMemory({ ...memorySizes(), forwarded: 6 * DOWNLOAD_BYTES });
+  t.after(() => setMemory(memorySizes()));
+  const open = new Set<Socket>();
+  let asked = 0;
+  const port = await tlsPretender(t, secret, ({ socket, url }, response) => {
+    if (!url?.startsWith("/api/watch")) return void response.writeHead(404).end();
+    asked++;
+    open.add(socket.once("close", () => open.delete(socket)));
+    response.writeHead(200, { "content-type": "text/event-stream" });
+    response.write(Buffer.alloc(Number(url.split("=")[1])));
+    response.write("the end");
+  });
+  const server = await certificateFor(secret, "127.0.0.1");
+  const { address } = await securedAgent(t, [port], { server });
+  const ca = await authorityBundle([secret]);
+  const watch = (bytes: number): Socket => {
+    const client = connect({ host: "127.0.0.1", port: Number(address.split(":")[1]), ca });
+    t.after(() => client.destroy());
+    client.write(`GET /api/watch?prefix=${bytes} HTTP/1.1\r\nhost: localhost\r\n\r\n`);
+    return client.on("error", () => {});
+  };
+  for (let count = 0; count < 5; count++) watch(32_000_000);
+  await eventually("three are cut", () => asked === 5 && open.size <= 2);
+  let text = "";
+  const prompt = watch(100_000).on("data", (piece) => (text += piece));
+  await eventually("it has all, or is cut", () => text.includes("the end") || prompt.closed);
+  assert.deepEqual([prompt.closed, open.size], [false, 3]);
+  for (const socket of open) socket.destroy();
 });

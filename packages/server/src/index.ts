@@ -38,7 +38,7 @@ export { sniff } from "./limits/sniff.ts";
 export type { LockRequest } from "./locks/lock-waiter.ts";
 export { DOWNLOAD_BYTES } from "./memory/budgets.ts";
 export { MemoryBudget } from "./memory/memory-budget.ts";
-export { type Channel, followQueue, ReadProgress } from "./memory/read-progress.ts";
+export { type Channel, followQueue, ReadProgress, unsentBytes } from "./memory/read-progress.ts";
 export { Reservation } from "./memory/reservation.ts";
 export { standbyMetrics } from "./metrics/disk-series.ts";
 export { PROMETHEUS_TYPE } from "./metrics/exporter.ts";

@@ -72,7 +72,7 @@ function handleOf(socket: Channel): Layered["_handle"] {
 }
 
 /** A socket's `writableLength` also has writes that are corked, or that TLS reports only in the next turn. */
-function unsentBytes(socket: Channel): number | undefined {
+export function unsentBytes(socket: Channel): number | undefined {
   return handleOf(socket)?.writeQueueSize ?? socket.writableLength;
 }
 
