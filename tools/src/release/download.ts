@@ -31,7 +31,7 @@ const OWNED_BY_ROOT =
     ? ["--uid=0", "--gid=0", "--no-xattrs", "--no-mac-metadata"]
     : ["--owner=0", "--group=0"];
 
-const { values } = parseArgs({ options: { target: { type: "string", default: "release" } } });
+const target = targetOf();
 refuseUnportable();
 using scratch = mkdtempDisposableSync(join(tmpdir(), "caucus-download-"));
 const tree = join(scratch.path, NAME);
@@ -48,8 +48,8 @@ finish(tree);
 const libraries = ["lmdb", "koffi", "bcrypt"].map((name) => `--require=${name}`);
 execFileSync(join(tree, "node/bin/node"), [...libraries, "--eval=0"], { cwd: join(tree, "lib") });
 
-mkdirSync(values.target, { recursive: true });
-const archive = resolve(values.target, `${NAME}.tar.gz`);
+mkdirSync(target, { recursive: true });
+const archive = resolve(target, `${NAME}.tar.gz`);
 execFileSync("tar", [
   "-czf",
   archive,
@@ -62,6 +62,14 @@ execFileSync("tar", [
 const checksum = hash("sha256", readFileSync(archive));
 writeFileSync(`${archive}.sha256`, `${checksum}  ${basename(archive)}\n`);
 console.log(archive);
+
+function targetOf(): string {
+  try {
+    return parseArgs({ options: { target: { type: "string" } } }).values.target ?? "release";
+  } catch {
+    return fail(`it takes only --target DIR, not "${process.argv.slice(2).join(" ")}"`);
+  }
+}
 
 function refuseUnportable(): void {
   const shared = Object.entries(process.config.variables)
