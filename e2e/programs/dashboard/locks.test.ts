@@ -102,6 +102,33 @@ async function tellsAllOfEnd() {
   await ui.isAccessible();
 }
 
+async function namesLockBeyondPage() {
+  const { lease } = await claim("y/last");
+  const put = (key: string) =>
+    ({ op: "put", key: btoa(key), key_encoding: "base64", value: "", lease }) as const;
+  for (let page = 0; page < 10; page++) {
+    const success = Array.from({ length: 100 }, (_, at) => put(`many/${page}/${at}`));
+    await client.transaction({ success }).commit();
+  }
+  await client.transaction({ success: [put("b\xff"), put("c")] }).commit();
+  await using ui = await open("leases?lock=y/last");
+  await ui.click("button", "End…");
+  await ui.shows(
+    /in base64: Yv8=\s+c\s+many.*1 lock, and any among 2 further keys.*y\/last/s,
+    "dialog",
+  );
+}
+
+async function showsFailedOrigin() {
+  await claim("undated");
+  await using ui = await open("leases");
+  await ui.page.route(/api\/changes/, (route) => route.abort());
+  await ui.go("leases?lock=undated");
+  await ui.shows(/Since when is not known yet.*broke/s, ".claims");
+  await ui.page.unroute(/api\/changes/);
+  await ui.shows(/holds since/, ".claims");
+}
+
 async function datesClaims() {
   const first = await claim("turn");
   await claim("turn");
@@ -191,6 +218,8 @@ describe("locks in the dashboard", NEEDS_CHROMIUM, () => {
 
   it("lists a lock's own holders, and not those of the locks below it", listsOwnHolders);
   it("names all locks that End ends", tellsAllOfEnd);
+  it("names the chosen lock among very many keys, and each key as it is", namesLockBeyondPage);
+  it("says so if it could not read since when a lock is held", showsFailedOrigin);
   it("dates a holder from when it got the lock, and a waiter from when it asked", datesClaims);
   it("says who a session is, and where caucus lock runs", namesHolders);
   it("finds a session by the short id that the table shows", findsShortId);

@@ -138,6 +138,27 @@ async function findsDeletedFolder() {
   assert.deepEqual([await stored("it's/a"), await stored("it's/back")], ["it's/a", "again"]);
 }
 
+async function offersTheUndoThatWorks() {
+  const binary = { key: btoa("undo/\xff"), key_encoding: "base64" } as const;
+  await client.transaction({ success: [{ op: "put", ...binary, value: "" }] }).commit();
+  const { revision } = await client.write("undo/plain", "");
+  await client.transaction().delete({ prefix: "undo/" }).commit();
+  await client.write("undo/mutex/1", "", { lease: await client.leases.grant(600_000) });
+  await client.delete("undo/mutex/1");
+  await using ui = await open("keys?prefix=undo/&view=deleted");
+  await ui.shows(new RegExp(`in base64: ${binary.key}.*3 keys.*--to ${revision} `, "s"));
+}
+
+async function sparesLateLock() {
+  await client.write("late/a", "");
+  await using ui = await open("keys?prefix=late/");
+  await ui.click("button", "Delete all…");
+  await client.write("late/a", "held", { lease: await client.leases.grant(600_000) });
+  await ui.click("button", "Delete all");
+  await ui.shows(/deleted nothing: late\/a has got a lease or a lock/, "dialog");
+  assert.equal(await stored("late/a"), "held");
+}
+
 async function throttle({ page }: Visit, way: "download" | "upload", bytes: number) {
   const tools = await page.context().newCDPSession(page);
   await tools.send("Network.emulateNetworkConditions", {
@@ -264,6 +285,8 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
   it("opens no dialog over another, and keeps the focus when its button goes", asksOneAtATime);
   it("replaces only the version that it names, and not with its lease or flags", takesOnNothing);
   it("names the locks in a folder that it deletes, and finds its keys again", findsDeletedFolder);
+  it("lists deleted binary keys, and undoes no release of a lock", offersTheUndoThatWorks);
+  it("deletes no folder in which a lock was taken after the question", sparesLateLock);
   it("writes a new key into a folder whose name has a line feed", staysInFolder);
   it("copies a text as it is, also with very many marks", copiesUnchanged);
   it("says before Discard that a Save may have taken effect", doubtsBeforeDiscard);

@@ -46,6 +46,19 @@ async function followsKey(ui: Visit, key: string) {
   }
 }
 
+async function countsHiddenLocks() {
+  const token = await cluster.token("ender", "read,delete=ended/*", "leases:manage");
+  const { id: lease } = await asRoot("leases", { ttl_ms: 600_000 });
+  for (const lock of ["ended/seen", "hidden"])
+    await asRoot("write", { key: `${lock}/${BigInt(lease).toString(16)}`, value: "", lease });
+  await using ui = await signIn(token, "leases?lock=ended/seen");
+  await ui.shows(/needs the permission read=\*/);
+  await ui.click("button", "End…");
+  await ui.shows(/2 keys.*and 1 more.*1 lock, and any among 1 further key\b/s, "dialog");
+  await ui.click("button", "End", "dialog");
+  await ui.page.locator(".claims li").waitFor({ state: "detached" });
+}
+
 async function followsRights() {
   const token = await cluster.token("narrow", "read,write=app/*");
   const { id: lease } = await asRoot("leases", { ttl_ms: 600_000 });
@@ -296,6 +309,7 @@ describe("the dashboard of a cluster with a secret", NEEDS_CHROMIUM, () => {
   );
   it("shows unsaved text after the right to write it has ended", keepsDraftWithoutRight);
   it("signs in with a JWT, with its roles, until its user is disabled", signsInWithJwt);
+  it("says that End may end locks that the user can't see", countsHiddenLocks);
   it("stops a backup at Sign out", dropsBackupAtSignOut);
   it("keeps the focus in the row of a member whose buttons change", keepsFocusAfterDemote);
   it("hides no page if it is not told the rights", offersWhatItCannotJudge);

@@ -1,23 +1,21 @@
 /** Deletes all keys with a prefix, after saying how many they are, and which of them may be locks. */
-import type { Client, ListEntry } from "@caucus/client";
+import { CaucusError, type Client, type ListEntry } from "@caucus/client";
 import type { VNode } from "preact";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
 import { Some } from "../parts/some.tsx";
 import { visible } from "../parts/visible.tsx";
 import { counted, number } from "../parts/words.ts";
-import { type Census, countKeys, deleteCounted } from "./guarded-writes.ts";
+import { countKeys, deleteCounted } from "./guarded-writes.ts";
+import { nameOfKey } from "./key-rows.ts";
 
 /** The dialog waits for these. */
 const EXAMINED_KEYS_MAX = 5_000;
 const NAMED_KEYS = 3;
 
-async function firstKeys(
-  client: Client,
-  { count, prefix, revision }: Census,
-): Promise<ListEntry[]> {
+async function firstKeys(client: Client, prefix: string, revision?: number): Promise<ListEntry[]> {
   const entries: ListEntry[] = [];
-  for (let more = count > 0; more && entries.length < EXAMINED_KEYS_MAX;) {
+  for (let more = true; more && entries.length < EXAMINED_KEYS_MAX;) {
     const { key: after, keyEncoding: afterEncoding } = entries.at(-1) ?? {};
     const options = { after, afterEncoding, keysOnly: true, limit: 1_000, revision };
     const page = await client.list(prefix, options);
@@ -25,6 +23,28 @@ async function firstKeys(
     more = page.more;
   }
   return entries;
+}
+
+function nameOf({ key, keyEncoding }: ListEntry): string {
+  return nameOfKey(key, keyEncoding);
+}
+
+/** No condition of a transaction asks for holders, so this looks just before it. */
+async function refuseNewLocks(
+  client: Client,
+  prefix: string,
+  seen: readonly ListEntry[],
+): Promise<void> {
+  const isBound = ({ holder, lease }: ListEntry): boolean => (holder ?? lease) !== undefined;
+  const free = new Set(seen.filter((entry) => !isBound(entry)).map(nameOf));
+  const taken = (await firstKeys(client, prefix)).find(
+    (entry) => isBound(entry) && free.has(nameOf(entry)),
+  );
+  if (taken === undefined) return;
+  throw new CaucusError(
+    "conflict",
+    `this attempt deleted nothing: ${nameOf(taken)} has got a lease or a lock meanwhile. Cancel, and begin again`,
+  );
 }
 
 function Warning({
@@ -38,7 +58,7 @@ function Warning({
   return (
     <div class="notice warn">
       {says(counted(keys.length, "key"))}
-      <Some names={keys.map(({ key }) => key)} shown={NAMED_KEYS} count={keys.length} />
+      <Some names={keys.map(nameOf)} shown={NAMED_KEYS} count={keys.length} />
     </div>
   );
 }
@@ -47,7 +67,7 @@ export function DeletePrefix({ prefix }: { readonly prefix: string }): VNode {
   const { client } = useSession();
   const plan = async (): Promise<Plan> => {
     const census = await countKeys(client, prefix);
-    const examined = await firstKeys(client, census);
+    const examined = await firstKeys(client, prefix, census.revision);
     return {
       question: `Delete all keys that begin with ${prefix}?`,
       obstacle: census.count === 0 ? "No key begins with this." : undefined,
@@ -56,7 +76,7 @@ export function DeletePrefix({ prefix }: { readonly prefix: string }): VNode {
           <p>
             This deletes <strong>{counted(census.count, "key")}</strong>: all that begin with{" "}
             <code>{visible(prefix)}</code>, in the folders below too. While the history is kept,
-            "List deleted keys" leads to each, and <code>caucus kv revert</code> puts back all that
+            "List deleted keys" shows each, and <code>caucus kv revert</code> puts back all that
             have no lease or lock.
           </p>
           <Warning
@@ -77,7 +97,10 @@ export function DeletePrefix({ prefix }: { readonly prefix: string }): VNode {
           )}
         </>
       ),
-      act: () => deleteCounted(client, census),
+      async act() {
+        await refuseNewLocks(client, prefix, examined);
+        await deleteCounted(client, census);
+      },
     };
   };
   return <Confirm label="Delete all" isGrave plan={plan} />;

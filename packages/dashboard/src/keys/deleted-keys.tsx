@@ -6,15 +6,21 @@ import { Hint, Name, Panel, Show } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
-import { onChange, useLive } from "../parts/use-live.ts";
+import { noneIf, onChange, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, moment, number } from "../parts/words.ts";
 import { ENDINGS } from "./history.tsx";
+import { nameOfKey } from "./key-rows.ts";
 
 const ROWS_MAX = 10_000;
+/** Each takes a request. */
+const EXAMINED_ROWS_MAX = 100;
 
 interface Deletion {
   readonly key: string;
+  readonly keyEncoding: string | undefined;
+  /** Whether a revert would restore it. This is noted once it has been asked. */
+  isRestorable?: boolean;
   readonly type: keyof typeof ENDINGS;
   readonly revision: number;
   readonly timeMs: number | undefined;
@@ -25,6 +31,30 @@ interface Deletions {
   readonly rows: readonly Deletion[];
   readonly isCut: boolean;
   readonly revision: number;
+  /** The last deletion that a revert can undo. */
+  readonly undoable: Deletion | undefined;
+}
+
+function idOf({ key, keyEncoding }: Pick<Deletion, "key" | "keyEncoding">): string {
+  return `${keyEncoding === "base64"} ${key}`;
+}
+
+/** A revert skips keys with a lease or a lock, so the release of a lock is nothing to undo. */
+async function lastUndoable(
+  client: Client,
+  rows: readonly Deletion[],
+  signal: AbortSignal,
+): Promise<Deletion | undefined> {
+  for (const [at, row] of rows.filter(({ type }) => type === "delete").entries()) {
+    if (row.keyEncoding === "base64" || at === EXAMINED_ROWS_MAX) return row;
+    row.isRestorable ??=
+      (await client
+        .bytes()
+        .get(row.key, { revision: row.revision - 1, signal })
+        .then((old) => (old?.lease ?? old?.holder) === undefined, noneIf("compacted"))) ?? false;
+    if (row.isRestorable) return row;
+  }
+  return undefined;
 }
 
 /** Reads only what has changed since `before`, unless that is compacted. */
@@ -38,7 +68,7 @@ async function readDeletions(
   if (before?.revision === until) return before;
   const known = before && before.revision >= oldestRevision ? before : undefined;
   const gone = new Map(
-    known?.rows.toSorted((a, b) => a.revision - b.revision).map((row) => [row.key, row]),
+    known?.rows.toSorted((a, b) => a.revision - b.revision).map((row) => [idOf(row), row]),
   );
   const options = { from: known && known.revision + 1, until, signal };
   // A new iterator would pass all the entries that the map has deleted.
@@ -46,17 +76,14 @@ async function readDeletions(
   let isCut = known?.isCut ?? false;
   for await (const { changes, revision, timeMs } of client.changes(prefix, options)) {
     for (const { key, keyEncoding, type } of changes) {
-      if (keyEncoding === "base64") continue;
-      gone.delete(key);
-      if (type !== "put") gone.set(key, { key, type, revision, timeMs });
+      const id = idOf({ key, keyEncoding });
+      gone.delete(id);
+      if (type !== "put") gone.set(id, { key, keyEncoding, type, revision, timeMs });
       if (gone.size > ROWS_MAX) isCut = gone.delete(oldest.next().value as string);
     }
   }
-  return {
-    rows: [...gone.values()].sort((a, b) => b.revision - a.revision),
-    isCut,
-    revision: until,
-  };
+  const rows = [...gone.values()].sort((a, b) => b.revision - a.revision);
+  return { rows, isCut, revision: until, undoable: await lastUndoable(client, rows, signal) };
 }
 
 /** Brings back the keys that were there at a revision, and changes no other. */
@@ -78,21 +105,26 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): VNode {
     onChange(client, { prefix }),
     [prefix],
   );
-  const last = live.value?.rows.find(({ type }) => type === "delete");
   return (
     <Panel title="Deleted keys" isWanted={live.value !== undefined}>
       <Show live={live}>
-        {({ isCut, rows }) =>
+        {({ isCut, rows, undoable }) =>
           rows.length === 0 && !isCut ? (
             <Hint>
               The history that the cluster keeps has no deleted key that begins with this.
             </Hint>
           ) : (
             <>
-              <LongList label="Deleted keys" items={rows} keyOf={({ key }) => key}>
-                {({ key, revision, timeMs, type }) => (
-                  <a class="row key deleted" href={hrefOf("keys", { prefix, key })}>
-                    <Name isCode text={key} />
+              <LongList label="Deleted keys" items={rows} keyOf={idOf}>
+                {({ key, keyEncoding, revision, timeMs, type }) => (
+                  <a
+                    class="row key deleted"
+                    href={hrefOf("keys", {
+                      prefix,
+                      [keyEncoding === "base64" ? "bytes" : "key"]: key,
+                    })}
+                  >
+                    <Name isCode text={nameOfKey(key, keyEncoding)} />
                     <span class="faint">
                       {timeMs !== undefined && `${moment(timeMs)} · `}
                       {ENDINGS[type]} at revision {number(revision)}
@@ -104,10 +136,10 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): VNode {
                 {isCut
                   ? `The last ${counted(rows.length, "key")}; a longer prefix finds others`
                   : counted(rows.length, "key")}
-                {last && prefix !== "" && (
+                {undoable && prefix !== "" && (
                   <p>
                     To undo the last deletion, but for keys with a lease or a lock:{" "}
-                    <RevertCommand prefix={prefix} revision={last.revision - 1} />
+                    <RevertCommand prefix={prefix} revision={undoable.revision - 1} />
                   </p>
                 )}
               </footer>

@@ -113,6 +113,15 @@ function rowOf(entry: ListEntry, prefix: string): KeyRow {
   return { path, kind: slash < 0 ? "key" : "folder", order: own };
 }
 
+/** Undefined for a key that is no text. A list may have all keys in base64 because of one. */
+export function textOfKey(key: string, encoding: string | undefined): string | undefined {
+  return encoding === "base64" ? textOf(atob(key)) : key;
+}
+
+export function nameOfKey(key: string, encoding: string | undefined): string {
+  return textOfKey(key, encoding) ?? `in base64: ${key}`;
+}
+
 function textOf(order: string): string | undefined {
   try {
     return decodeURIComponent(

@@ -1,6 +1,7 @@
 /** One lease with its keys. It may be a session of Consul. */
 import type { Client, LeaseView as Lease } from "@caucus/client";
 import type { ComponentChildren, VNode } from "preact";
+import { nameOfKey, textOfKey } from "../keys/key-rows.ts";
 import { Facts, Gauge, Hint, Name, Panel, Show } from "../parts/blocks.tsx";
 import { Confirm, type Plan } from "../parts/confirm.tsx";
 import { LongList } from "../parts/long-list.tsx";
@@ -128,7 +129,6 @@ function factsOf(lease: Lease): Readonly<Record<string, ComponentChildren>> {
 }
 
 function LeaseKeys({ lease }: { readonly lease: Lease }): VNode {
-  const isText = lease.keyEncoding !== "base64";
   return (
     <>
       <LongList
@@ -137,11 +137,14 @@ function LeaseKeys({ lease }: { readonly lease: Lease }): VNode {
         isWhole={!lease.more}
         keyOf={(key) => key}
       >
-        {(key) => (
-          <a class="row key" href={hrefOf("keys", isText ? placeOf(key) : { bytes: key })}>
-            <Name isCode text={isText ? key : `in base64: ${key}`} />
-          </a>
-        )}
+        {(key) => {
+          const text = textOfKey(key, lease.keyEncoding);
+          return (
+            <a class="row key" href={hrefOf("keys", text ? placeOf(text) : { bytes: key })}>
+              <Name isCode text={nameOfKey(key, lease.keyEncoding)} />
+            </a>
+          );
+        }}
       </LongList>
       {lease.more && (
         <Hint>
@@ -156,30 +159,41 @@ function LeaseKeys({ lease }: { readonly lease: Lease }): VNode {
 interface EndLeaseProps {
   readonly id: string;
   readonly label: string;
+  /** The key of the claim that the user has chosen. It may be beyond the first page. */
+  readonly claimKey?: string;
   readonly onDone: () => Promise<void>;
 }
 
 /** Each key of a session is a lock. Of a lease, only those keys are claims that end with its id. */
-function locksOf({ consulSession, id, keyEncoding, keys }: Lease): readonly string[] {
+function locksOf(
+  { consulSession, id, keyEncoding, keys }: Lease,
+  chosen: readonly string[],
+): readonly string[] {
   const ending = `/${consulSession?.id ?? hexOf(id)}`;
-  return keys
-    .map((key) =>
-      keyEncoding === "base64"
-        ? new TextDecoder().decode(Uint8Array.from(atob(key), (byte) => byte.charCodeAt(0)))
-        : key,
-    )
-    .flatMap((key) =>
-      key.endsWith(ending) ? key.slice(0, -ending.length) : consulSession ? key : [],
-    );
+  const lockOf = (key: string, encoding: string): string | [] => {
+    const spelled = encoding === "base64" ? atob(key) : key;
+    if (!spelled.endsWith(ending)) return consulSession ? nameOfKey(key, encoding) : [];
+    const name = spelled.slice(0, -ending.length);
+    return nameOfKey(encoding === "base64" ? btoa(name) : name, encoding);
+  };
+  return [
+    ...chosen.flatMap((key) => lockOf(key, "utf-8")),
+    ...keys.flatMap((key) => lockOf(key, keyEncoding)),
+  ];
 }
 
 /** This is also how a lock is ended: many holders would not notice that only their key is gone. */
-export function EndLease({ id, label, onDone }: EndLeaseProps): VNode {
+export function EndLease({ claimKey, id, label, onDone }: EndLeaseProps): VNode {
   const { client } = useSession();
   const plan = async (): Promise<Plan> => {
     const lease = await client.leases.show(id, { limit: KEYS_MAX });
-    const { consulSession: session, keyCount, keys, more } = lease;
-    const locks = locksOf(lease);
+    const { consulSession: session, keyCount, keyEncoding, keys, more } = lease;
+    const names = keys.map((key) => nameOfKey(key, keyEncoding));
+    const chosen = more && claimKey && !names.includes(claimKey) ? [claimKey] : [];
+    const locks = locksOf(lease, chosen);
+    // These are beyond the page, or the user may not see them.
+    const unseen = session ? 0 : keyCount - keys.length - chosen.length;
+    const count = session ? keyCount : locks.length;
     const { behavior = "delete", lockDelayMs = 0 } = session ?? {};
     return {
       question: session
@@ -191,15 +205,17 @@ export function EndLease({ id, label, onDone }: EndLeaseProps): VNode {
             This {behavior}s {counted(keyCount, "key")} and any that it gets meanwhile.
             {lockDelayMs > 0 && ` Nobody can acquire those keys for ${duration(lockDelayMs)}.`}
           </p>
-          {!session && <Some names={keys} shown={KEYS_NAMED} count={keyCount} />}
-          {(locks.length > 0 || more) && (
+          {!session && <Some names={names} shown={KEYS_NAMED} count={keyCount} />}
+          {count + unseen > 0 && (
             <p>
-              It ends its claims to {counted(locks.length, "lock")}
-              {more && `, and any beyond its first ${number(keys.length)} keys`}. Where it is the
-              holder, another can take over, while its program may go on until it notices that.
+              It ends its claims to {count > 0 ? counted(count, "lock") : "any locks"}
+              {unseen > 0 &&
+                `${count > 0 ? ", and any" : ""} among ${counted(unseen, "further key")} that this page can't look at`}
+              . Where it is the holder, another can take over, while its program may go on until it
+              notices that.
             </p>
           )}
-          <Some names={locks} shown={LOCKS_NAMED} count={session ? keyCount : locks.length} />
+          <Some names={locks} shown={LOCKS_NAMED} count={count} />
         </>
       ),
       act: () => client.leases.revoke(id, { timeoutMs: TIMEOUT_MS_MAX }).then(onDone),

@@ -96,8 +96,8 @@ export function Locks({ find: given, place }: LocksProps): VNode | null {
           ),
       )}
       <Lacks
-        right="leases:manage"
-        what="You can look up a lock by its whole name. Besides reading all keys, listing all"
+        right={has("leases:manage") ? "read=*" : "leases:manage"}
+        what={`You can look up a lock by its whole name. ${has("leases:manage") ? "Listing" : "Besides reading all keys, listing"} all`}
       />
     </>
   );

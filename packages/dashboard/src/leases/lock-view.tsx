@@ -1,6 +1,6 @@
 /** One lock: the claims of leases in their order, or the sessions of Consul that hold it or wait. */
 import type { VNode } from "preact";
-import { Badge, Hint, Panel, Show } from "../parts/blocks.tsx";
+import { Badge, causeOf, Hint, Panel, Show } from "../parts/blocks.tsx";
 import { hrefOf, placeOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, useLive, useMay } from "../parts/use-live.ts";
@@ -104,7 +104,7 @@ function ClaimRow({ children, claim, onDone, place }: ClaimRowProps): VNode {
           {kind === "lease" && ` · token ${number(revision)}`}
         </p>
       </div>
-      {has("leases:manage") && <EndLease id={lease} label="End" onDone={onDone} />}
+      {has("leases:manage") && <EndLease id={lease} claimKey={key} label="End" onDone={onDone} />}
     </li>
   );
 }
@@ -119,12 +119,13 @@ interface OriginProps {
 function Origin({ claim, latest, name }: OriginProps): VNode {
   const { client } = useSession();
   const { holds, owner, revision } = claim;
-  const { isExact, timeMs, user } =
-    useLive(
-      (signal) => readOrigin(client, name, claim, latest, signal),
-      () => new Promise(() => {}),
-      [holds, owner, revision],
-    ).value ?? {};
+  const { error, value } = useLive(
+    (signal) => readOrigin(client, name, claim, latest, signal),
+    () => new Promise(() => {}),
+    [holds, owner, revision],
+  );
+  if (error) return <p>Since when is not known yet. {visible(causeOf(error))}</p>;
+  const { isExact, timeMs, user } = value ?? {};
   return (
     <p>
       {timeMs !== undefined && (

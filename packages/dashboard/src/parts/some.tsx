@@ -10,13 +10,14 @@ interface SomeProps {
 
 /** The first `shown` names, and how many of `count` are left. */
 export function Some({ count, names, shown }: SomeProps): VNode | null {
-  if (count === 0) return null;
+  if (names.length === 0) return null;
+  const first = names.slice(0, shown);
   return (
     <ul class="code">
-      {names.slice(0, shown).map((name) => (
+      {first.map((name) => (
         <li key={name}>{visible(name)}</li>
       ))}
-      {count > shown && <li>and {number(count - shown)} more</li>}
+      {count > first.length && <li>and {number(count - first.length)} more</li>}
     </ul>
   );
 }
