@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { test } from "node:test";
 import { guarded, onMemoryShort } from "@caucus/base";
 import { collectGarbage } from "@caucus/base/garbage";
 import { eventually, needs } from "@caucus/base/testing";
-import { guardMemory, shareAt } from "./memory-guard.ts";
+import { anonymousBytes, guardMemory, PROGRAM_BYTES, shareAt } from "./memory-guard.ts";
 
 const MB = 1_000_000;
 
@@ -51,9 +50,8 @@ test(
   needs("/proc"),
   async (t) => {
     const held: unknown[] = [Array.from({ length: 1_000_000 }, (_, at) => ({ list: [at] }))];
-    const status = readFileSync("/proc/self/status", "utf8");
     // Just below the last mark, where a large young generation would be a reason to collect, too.
-    guardMemory(76 * MB + (1_024 * Number(/RssAnon:\s*(\d+)/.exec(status)?.[1])) / 0.7, t.signal);
+    guardMemory(PROGRAM_BYTES + anonymousBytes() / 0.7, t.signal);
     const before = process.memoryUsage.rss();
     // V8 may collect by itself, before the guard does.
     held.pop();

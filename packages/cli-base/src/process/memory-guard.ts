@@ -16,7 +16,7 @@ import { limitSendQueues } from "./send-queues.ts";
 
 const STATUS = "/proc/self/status";
 /** The resident pages of Node.js and of the libraries. */
-const PROGRAM_BYTES = 76_000_000;
+export const PROGRAM_BYTES: number = 76_000_000;
 /**
  * Parts of the rest of the limit. The share falls in steps between the first two, and is 0 from the last. What was
  * admitted before that still adds up to 70 MB.
@@ -105,7 +105,7 @@ export function guardWarnings(): readonly string[] {
   return [...(hasKoffi() ? [] : [ofKoffi]), ...(IS_KNOWN_V8 ? [] : [ofV8])];
 }
 
-function anonymousBytes(): number {
+export function anonymousBytes(): number {
   return 1_024 * Number(/RssAnon:\s*(\d+)/.exec(decodeText(readFileSync(STATUS)))?.[1] ?? 0);
 }
 
