@@ -135,7 +135,10 @@ async function checkCopies(scene: Scene): Promise<void> {
     });
     assert.equal(code, 0, err);
     await node.start();
-    await members.ready([node]);
+    // The copy's registry misses the other nodes, and may warn of that for five minutes.
+    await eventually("the copy is ready", async () => {
+      assert.equal((await ask(node, "/readyz")).status, 200);
+    });
     const stored = new Set((await ask(node, `/v1/kv/${PREFIX}?keys`)).body as string[]);
     assert.deepEqual(
       due.filter((key) => !stored.has(key)),
