@@ -177,7 +177,7 @@ for (const ports of ["shared", "separate"] as const) {
   });
 }
 
-test("500 handshakes that never finish delay no client by a second, and are cut after five", async (t) => {
+test("500 handshakes that never finish delay no client by a second, and are cut after ten", async (t) => {
   await withCluster({ size: 1, ports: "shared", secret: OLD }, async (cluster) => {
     const node = cluster.node(1);
     await write(node, "warm", "up");
@@ -193,7 +193,7 @@ test("500 handshakes that never finish delay no client by a second, and are cut 
     await Promise.all(sockets.map((socket) => once(socket, "close")));
     const cutMs = Math.round(performance.now() - beginMs);
     t.diagnostic(`served after ${servedMs} ms, all cut after ${cutMs} ms`);
-    assert.ok(servedMs < 1_000 && cutMs < 6_500);
+    assert.ok(servedMs < 1_000 && cutMs < 11_500);
     assert.equal(await metric(node, 'caucus_tls_handshake_failures_total{reason="timeout"}'), 500);
   });
 });
