@@ -4,12 +4,15 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { sampled } from "@caucus/base/testing";
 import { mutant, type Patch } from "../src/kernel/mutant.ts";
-import { nodeOptionsOf } from "../src/run/patched-sources.ts";
+import { nodeOptionsOf, patchedSources } from "../src/run/patched-sources.ts";
 
 /** A bug that no simulation can find. `finder` is part of the name of one test in `file`, which must. */
 export type TestedMutant = readonly [name: string, file: string, finder: string, patch: Patch];
 
 export function testMutants(mutants: readonly TestedMutant[]): void {
+  test("every patch matches its source, also outside the sample", () => {
+    for (const [name, , , patch] of mutants) patchedSources(mutant(name, patch));
+  });
   for (const [name, file, finder, patch] of sampled(mutants))
     test(`a test finds that ${name}`, () => {
       const path = join(import.meta.dirname, "../../packages", file);

@@ -119,7 +119,7 @@ testMutants([
     "joined events come between fragments",
     STREAM,
     "between the fragments",
-    server("streams/watch-stream", "this.#mustWait(messages[0])", "false"),
+    server("streams/watch-stream", "this.#mustWait(messages[0] as RevisionMessage)", "false"),
   ],
   [
     "joined events pass an answer about progress",
