@@ -90,10 +90,11 @@ async function outage(
 }
 
 export async function backUp(scene: Scene): Promise<void> {
-  await retried("a backup is made", () => {
+  const attempt = (): Promise<string> => {
     scene.backedUp = [...scene.acknowledged];
     return scene.cluster.caucus("backup", scene.backupFile);
-  });
+  };
+  await eventually("a backup is made", attempt, DELETION_TIMEOUT_MS);
 }
 
 /** Lists old keys in each API, at a member and at the agent. */
